@@ -2,9 +2,9 @@
 # docker build --tag opsdeck:0.3.0 .
 # Versions: Rust in rust-toolchain.toml, tools in scripts/env.sh, crates in Cargo.lock.
 
-FROM debian:trixie-slim AS build
+FROM node:26-trixie-slim AS build
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends build-essential ca-certificates nodejs npm rustup \
+ && apt-get install --yes --no-install-recommends build-essential ca-certificates rustup \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 # A layer of their own for the tools: they take minutes to build and rarely change.

@@ -13,8 +13,7 @@ start_preview() {
   start_server preview --no-simulation --rate-limit-host 1000000 --rate-limit-key 1000000
 }
 
-# fuzz KEY FLAG…: fuzzes a new server with fresh data. Uses one worker, because schemathesis crashes
-# with more on Python 3.11.
+# fuzz KEY FLAG…: fuzzes a new server with fresh data.
 fuzz() {
   local key=$1
   shift
@@ -23,7 +22,7 @@ fuzz() {
   (
     cd "$work"
     python3 -m schemathesis.cli --config-file "$ROOT/contract/schemathesis.toml" run "$address/api/v1/openapi.json" \
-      --header "X-API-Key: $key" --request-timeout 10 --warnings off --no-color --workers 1 \
+      --header "X-API-Key: $key" --request-timeout 10 --warnings off --no-color \
       ${OPSDECK_SEED:+--seed "$OPSDECK_SEED"} "$@"
   )
   ! grep --quiet panicked "$work/log" || die "the server panicked: $(grep panicked "$work/log")"

@@ -11,9 +11,9 @@ RUN_DISK_GB=4
 TEST_DISK_GB=7
 
 INSTALL_CONDA='bash <(curl -fsSL https://micro.mamba.pm/install.sh)'
-INSTALL_NODEJS='curl -fsSL https://raw.githubusercontent.com/nvm-sh/nvm/v0.40.3/install.sh | bash && . ~/.nvm/nvm.sh && nvm install 24'
+INSTALL_NODEJS='curl -fsSL https://raw.githubusercontent.com/nvm-sh/nvm/v0.40.3/install.sh | bash && . ~/.nvm/nvm.sh && nvm install 26'
 # shellcheck disable=SC2016 # The user's shell expands it.
-INSTALL_PYTHON='curl -fsSL https://astral.sh/uv/install.sh | sh && export PATH="$HOME/.local/bin:$PATH" && uv python install --default 3.13'
+INSTALL_PYTHON='curl -fsSL https://astral.sh/uv/install.sh | sh && export PATH="$HOME/.local/bin:$PATH" && uv python install --default 3.15'
 INSTALL_RUST='curl -fsSL https://sh.rustup.rs | sh -s -- -y && . ~/.cargo/env'
 
 NPM_CACHE=${npm_config_cache:-${NPM_CONFIG_CACHE:-$HOME/.npm}}
@@ -136,18 +136,13 @@ check_conda() {
   has micromamba || has conda || missing "Neither micromamba nor conda is installed." "$INSTALL_CONDA"
 }
 
-# The versions are the `engines` of esbuild, Playwright and Oxlint.
 check_nodejs() {
-  local version wanted='18 or newer' oldest=18.0
+  local version
   check cache
   writable "$NPM_CACHE" npm_config_cache
   version=$(node --version 2>/dev/null) || version=''
-  if [[ $groups = *' lint_js '* || $groups = *' browser '* ]]; then
-    wanted='20.19, or 22.12 or newer' oldest=22.12
-    [[ $version != v20.* ]] || oldest=20.19
-  fi
-  if ! at_least "${version#v}" $oldest; then
-    missing "Node.js must be $wanted. Found: ${version:-none}." "$INSTALL_NODEJS"
+  if ! at_least "${version#v}" 26.0; then
+    missing "Node.js must be 26 or newer. Found: ${version:-none}." "$INSTALL_NODEJS"
   else
     program npm
   fi
@@ -156,7 +151,7 @@ check_nodejs() {
 check_python() {
   local version
   version=$(python3 --version 2>/dev/null) || version=''
-  at_least "${version#Python }" 3.11 || missing "python3 must be 3.11 or newer. Found: ${version:-none}." "$INSTALL_PYTHON"
+  at_least "${version#Python }" 3.15 || missing "python3 must be 3.15 or newer. Found: ${version:-none}." "$INSTALL_PYTHON"
 }
 
 check_pip() {

@@ -38,7 +38,7 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(reason) => {
             eprintln!(
-                "Cannot build the dashboard: {reason}.\nIt needs Bash, Node.js 18 or newer with npm, and Rust's \
+                "Cannot build the dashboard: {reason}.\nIt needs Bash, Node.js 26 or newer with npm, and Rust's \
                  WebAssembly target (rustup target add wasm32-unknown-unknown)."
             );
             ExitCode::FAILURE

@@ -59,7 +59,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       - run: scripts/tools.sh rust
       # The binary needs the C library that it was built with, or a newer one. The container has
       # glibc 2.35, and uses Rust and Node.js of the runner.

@@ -26,4 +26,4 @@ def table(run: str, measured: Figures, baseline: Figures | None = None) -> str:
         rows.append([name, number(value), *compared])
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     rows.insert(1, ["-" * width for width in widths])
-    return "".join(f"| {' | '.join(map(str.ljust, row, widths))} |\n" for row in rows)
+    return "".join(f"| {' | '.join(map(str.ljust, row, widths, strict=True))} |\n" for row in rows)

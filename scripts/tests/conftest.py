@@ -75,8 +75,8 @@ def machine(bare):
         bare.install(name)
     (bare.home / "lib/rustlib/wasm32-unknown-unknown").mkdir(parents=True)
     bare.install("rustc", '[ "$1" = --version ] && echo rustc 1.200.0 || echo "$HOME"')
-    bare.install("node", "echo v24.0.0")
-    bare.install("python3", "echo Python 3.11.0")
+    bare.install("node", "echo v26.0.0")
+    bare.install("python3", "echo Python 3.15.0")
     bare.write("scripts/tools.sh", "#!/bin/sh\n")
     stages = """
         for name in $(compgen -A function); do

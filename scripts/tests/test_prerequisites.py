@@ -73,11 +73,9 @@ def test_missing_temporary_folder_is_named(machine):
 @pytest.mark.parametrize(
     ("program", "script", "problem"),
     [
-        ("node", "echo v20.0.0", "Found: v20.0.0"),
-        ("node", "echo v21.7.3", "Found: v21.7.3"),
-        ("node", "echo v22.9.0", "Found: v22.9.0"),
+        ("node", "echo v25.9.0", "Found: v25.9.0"),
         ("python3", "echo Python 3.9.18", "Found: Python 3.9.18"),
-        ("python3", '[ "$1" = --version ] && echo Python 3.12.1', "has no pip"),
+        ("python3", '[ "$1" = --version ] && echo Python 3.15.1', "has no pip"),
         ("rustc", "echo rustc 1.63.0", "Found: 1.63.0"),
         ("cc", "exit 1", "No C compiler"),
         ("chromium", "exit 127", "does not start"),
@@ -89,10 +87,9 @@ def test_unusable_program_is_named(machine, program, script, problem):
     assert problem in found
 
 
-@pytest.mark.parametrize(("version", "group"), [("18.0", "dev_bundle"), ("20.19", "lint_js"), ("22.12", "lint_js")])
-def test_oldest_nodejs_is_accepted(machine, version, group):
-    machine.install("node", f"echo v{version}.0")
-    assert machine.run(f"scripts/prerequisites.sh {group}").returncode == 0
+def test_oldest_nodejs_is_accepted(machine):
+    machine.install("node", "echo v26.0.0")
+    assert machine.run("scripts/prerequisites.sh lint_js").returncode == 0
 
 
 @pytest.mark.parametrize("command", ["make run", "make test"])

@@ -1,11 +1,17 @@
 name: setup
-description: Installs Rust and Node.js, and restores the tools and compiled dependencies of the job.
+description: Installs Rust, Node.js and Python, and restores the tools and compiled dependencies of the job.
 runs:
   using: composite
   steps:
     - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
       with:
-        node-version: 24
+        node-version: 26
+    - name: Install the Python of .python-version
+      shell: bash
+      run: |
+        "$CONDA/condabin/conda" create --quiet --yes --override-channels --channel conda-forge \
+          --prefix "$RUNNER_TEMP/python" "python=$(cat .python-version)" pip
+        echo "$RUNNER_TEMP/python/bin" >>"$GITHUB_PATH"
     - name: Use the conda and the browser of the runner
       shell: bash
       run: |

@@ -166,6 +166,7 @@ impl Drop for StandIn {
 }
 
 fn acceptor(tls: &Tls) -> Result<TlsAcceptor, Error> {
+    #[expect(deprecated, reason = "ring is the provider of the whole binary")]
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let version = if tls.only_tls12 { &TLS12 } else { &TLS13 };
     let builder = ServerConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[version])?;

@@ -65,6 +65,7 @@ async fn dial(address: &str) -> Result<TcpStream, Error> {
 }
 
 fn config(target: &Target) -> Result<ClientConfig, Error> {
+    #[expect(deprecated, reason = "ring is the provider of the whole binary")]
     let provider = Arc::new(ring::default_provider());
     let verifier = Verifier::new(authorities(target)?, provider.clone())?;
     let builder = ClientConfig::builder_with_provider(provider.clone())

@@ -32,7 +32,7 @@ pub struct Instances {
 
 impl Controller for Instances {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
-        Box::pin(async move { Ok(reconcile_all(&Worker::new(self), context).await) })
+        Box::pin(async move { reconcile_all(&Worker::new(self), context).await })
     }
 
     fn namespaces(&self) -> Vec<String> {

@@ -21,7 +21,6 @@ use opsdeck_api::{Phrase, Phrased};
 use opsdeck_macros::OpaqueDebug;
 use rustls::{
     CertificateError, ClientConfig, RootCertStore,
-    crypto::ring,
     pki_types::{CertificateDer, ServerName},
 };
 use std::{
@@ -132,7 +131,7 @@ impl Client {
         roots.retain(|root| store.add(root.clone()).is_ok());
         extra_roots.iter().try_for_each(|root| store.add(root.clone()))?;
         roots.extend(extra_roots);
-        let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let tls = ClientConfig::builder_with_provider(crate::tls_provider())
             .with_safe_default_protocol_versions()?
             .with_root_certificates(store)
             .with_no_client_auth();

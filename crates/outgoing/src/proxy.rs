@@ -39,8 +39,8 @@ pub fn connector(proxy: Option<&Uri>, target: &Uri, tls: ClientConfig) -> Result
         return Ok(boxed(tcp.map_response(Stream::Http)));
     };
     // The matcher separates the address from the credentials.
-    let proxy = Matcher::builder().all(url.to_string()).build();
-    let proxy = proxy.intercept(target).ok_or(InvalidProxy)?;
+    let proxy = Matcher::builder().all(url.to_string()).build_strict();
+    let proxy = proxy.map_err(|_| InvalidProxy)?.intercept(target).ok_or(InvalidProxy)?;
     match proxy.uri().scheme_str() {
         Some("http" | "https") => {
             let https = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http();

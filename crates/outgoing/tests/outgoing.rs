@@ -64,7 +64,10 @@ async fn tls_server_marked(is_ca: rcgen::IsCa) -> (SocketAddr, CertificateDer<'s
     let pair = rcgen::KeyPair::generate().unwrap();
     let certificate = params.self_signed(&pair).unwrap().der().clone();
     let key = PrivateKeyDer::try_from(pair.serialize_der()).unwrap();
-    let config = ServerConfig::builder().with_no_client_auth();
+    let config = ServerConfig::builder_with_provider(opsdeck_outgoing::tls_provider())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
     let acceptor = TlsAcceptor::from(Arc::new(
         config.with_single_cert(vec![certificate.clone()], key).unwrap(),
     ));

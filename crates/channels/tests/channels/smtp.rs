@@ -42,7 +42,10 @@ async fn send_to(script: impl AsyncFnOnce(&mut Connection), added: &[(&str, &str
     let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let certificates = vec![identity.cert.der().clone()];
     let key = PrivateKeyDer::try_from(identity.signing_key.serialize_der()).unwrap();
-    let config = ServerConfig::builder().with_no_client_auth();
+    let config = ServerConfig::builder_with_provider(opsdeck_outgoing::tls_provider())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
     let acceptor = TlsAcceptor::from(Arc::new(config.with_single_cert(certificates.clone(), key).unwrap()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port().to_string();

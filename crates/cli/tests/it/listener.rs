@@ -23,7 +23,6 @@ use opsdeck_testkit::wait::wait_until;
 use rcgen::{CertifiedKey, KeyPair, generate_simple_self_signed};
 use rustls::{
     ClientConfig, RootCertStore, SupportedProtocolVersion,
-    crypto::ring,
     pki_types::{CertificateDer, ServerName},
     version::{TLS12, TLS13},
 };
@@ -81,7 +80,7 @@ impl TestCertificate {
     ) -> io::Result<TlsStream<TcpStream>> {
         let mut roots = RootCertStore::empty();
         roots.add(self.der.clone()).expect("a certificate");
-        let mut config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let mut config = ClientConfig::builder_with_provider(opsdeck_outgoing::tls_provider())
             .with_protocol_versions(&[version])
             .expect("a supported version")
             .with_root_certificates(roots)

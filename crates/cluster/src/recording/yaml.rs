@@ -1,7 +1,7 @@
 //! Parses recorded YAML. Unlike in a manifest, redacted values and duplicate keys are no errors.
 
 use serde_json::{Map, Number, Value};
-use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, StrInput};
+use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, StrInput};
 use std::{borrow::Cow, collections::HashMap};
 
 /// Redaction writes `***HIDDEN***` without quotes, which YAML reads as an alias.
@@ -20,17 +20,16 @@ pub(super) fn parse(text: &str, value: &mut Value) -> Result<(), String> {
     } else {
         Cow::Borrowed(text)
     };
-    let options = granit_parser::options! { emit_comments: false };
     let mut builder = Builder {
-        parser: Parser::new_from_str_with_options(&text, options),
+        parser: Parser::new_from_str(&text),
         is_redacted,
         anchors: HashMap::new(),
         copied_size: 0,
     };
     loop {
         match builder.next()? {
-            Event::StreamStart | Event::DocumentStart(..) => {}
-            Event::StreamEnd => return Ok(()),
+            Event::StreamStart { .. } | Event::DocumentStart { .. } => {}
+            Event::StreamEnd { .. } => return Ok(()),
             event => {
                 builder.value(event, value, 0)?;
                 // A line with too little indentation ends the value early.
@@ -53,7 +52,7 @@ impl<'a> Builder<'a> {
         match self.parser.next_event() {
             Some(Ok((event, _))) => Ok(event),
             Some(Err(error)) => Err(error.info().to_string()),
-            None => Ok(Event::StreamEnd),
+            None => Err("the text ends early".to_owned()),
         }
     }
 
@@ -62,24 +61,30 @@ impl<'a> Builder<'a> {
             return Err(format!("more than {MAX_DEPTH} levels of nesting"));
         }
         let anchor = match event {
-            Event::Scalar(text, style, anchor, tag) => {
-                let typed = (style == ScalarStyle::Plain && tag.is_none()).then(|| typed_scalar(&text));
+            Event::Scalar {
+                value: text,
+                style,
+                anchor_id: anchor,
+                tag,
+                ..
+            } => {
+                let typed = (matches!(style, ScalarStyle::Plain { .. }) && tag.is_none()).then(|| typed_scalar(&text));
                 *target = typed.flatten().unwrap_or_else(|| self.restore(text).into());
                 anchor
             }
-            Event::SequenceStart(_, anchor, _) => {
+            Event::SequenceStart { anchor_id: anchor, .. } => {
                 let mut items = Vec::new();
                 let result = self.sequence(&mut items, depth);
                 *target = items.into();
                 result.map(|()| anchor)?
             }
-            Event::MappingStart(_, anchor, _) => {
+            Event::MappingStart { anchor_id: anchor, .. } => {
                 let mut members = Map::new();
                 let result = self.mapping(&mut members, depth);
                 *target = members.into();
                 result.map(|()| anchor)?
             }
-            Event::Alias(anchor) => {
+            Event::Alias { anchor_id: anchor, .. } => {
                 let json = self.anchors.get(&anchor).ok_or("an alias refers to itself")?;
                 *target = serde_json::from_str(json).map_err(|error| error.to_string())?;
                 self.copied_size += json.len();
@@ -101,7 +106,7 @@ impl<'a> Builder<'a> {
     fn sequence(&mut self, items: &mut Vec<Value>, depth: usize) -> Result<(), String> {
         loop {
             let event = self.next()?;
-            if matches!(event, Event::SequenceEnd) {
+            if matches!(event, Event::SequenceEnd { .. }) {
                 return Ok(());
             }
             let mut item = Value::Null;
@@ -114,8 +119,8 @@ impl<'a> Builder<'a> {
     fn mapping(&mut self, members: &mut Map<String, Value>, depth: usize) -> Result<(), String> {
         loop {
             let key = match self.next()? {
-                Event::MappingEnd => return Ok(()),
-                Event::Scalar(key, ..) => self.restore(key),
+                Event::MappingEnd { .. } => return Ok(()),
+                Event::Scalar { value: key, .. } => self.restore(key),
                 _ => return Err("a key must be a string".to_owned()),
             };
             let event = self.next()?;

@@ -220,7 +220,7 @@ impl Source for Dying {
     fn commit(&self, batch: Batch) -> CommitFuture<'_> {
         match self
             .writes_left
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
         {
             Ok(_) => self.store.commit(batch),
             Err(_) => Box::pin(async { Err(WriteError::Unavailable("killed".into())) }),

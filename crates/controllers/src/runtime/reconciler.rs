@@ -7,7 +7,7 @@ use futures_util::{
 };
 use opsdeck_resources::{Address, Issue, Kind, Typed as _};
 use opsdeck_store::catalog::Snapshot;
-use std::{collections::BTreeSet, convert::Infallible, future::ready, pin::pin};
+use std::{collections::BTreeSet, future::ready, pin::pin};
 use tokio::task::coop::consume_budget;
 use tracing::Instrument as _;
 
@@ -58,7 +58,7 @@ pub(crate) trait Reconciler: Send + Sync {
 
 impl<R: Reconciler> Controller for R {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
-        Box::pin(async move { Ok(reconcile_all(&*self, context).await) })
+        Box::pin(async move { reconcile_all(&*self, context).await })
     }
 
     fn acts_beside_operator(&self) -> bool {
@@ -67,7 +67,7 @@ impl<R: Reconciler> Controller for R {
 }
 
 /// Runs until it is dropped. A reconciliation that outlasts the Lease fails at its next write.
-pub(crate) async fn reconcile_all<R: Reconciler>(reconciler: &R, context: &Context) -> Infallible {
+pub(crate) async fn reconcile_all<R: Reconciler>(reconciler: &R, context: &Context) -> ! {
     let mut feed = ChangeFeed::new(context.catalog.clone());
     let mut queue = Keys::new(context.clock.clone(), R::MAX_RUNNING);
     let (mut running, mut was_active) = (FuturesUnordered::new(), false);

@@ -10,10 +10,12 @@ const RESERVED_WORDS: [&str; 12] = [
 
 /// Returns a value on one line. A string gets the quotes of `style` if they can express it.
 pub(super) fn inline(value: &Value, style: ScalarStyle) -> String {
-    let plain = |value| inline(value, ScalarStyle::Plain);
+    let plain = |value| inline(value, ScalarStyle::plain());
     match value {
-        Value::String(text) if style == ScalarStyle::Plain && needs_no_quotes(text) => text.clone(),
-        Value::String(text) if style == ScalarStyle::SingleQuoted && !text.contains(char::is_control) => {
+        Value::String(text) if matches!(style, ScalarStyle::Plain { .. }) && needs_no_quotes(text) => text.clone(),
+        Value::String(text)
+            if matches!(style, ScalarStyle::SingleQuoted { .. }) && !text.contains(char::is_control) =>
+        {
             format!("'{}'", text.replace('\'', "''"))
         }
         Value::Array(items) => format!("[{}]", items.iter().map(plain).collect::<Vec<_>>().join(", ")),
@@ -37,7 +39,7 @@ pub(crate) fn block(value: &Value) -> Vec<String> {
             let entries = name.into_iter().chain(others);
             entries.flat_map(|(name, value)| entry(name, value)).collect()
         }
-        _ => vec![inline(value, ScalarStyle::Plain)],
+        _ => vec![inline(value, ScalarStyle::plain())],
     }
 }
 
@@ -48,7 +50,7 @@ pub(super) fn entry(name: &str, value: &Value) -> Vec<String> {
         _ => false,
     };
     if !is_nested {
-        return vec![format!("{}: {}", key(name), inline(value, ScalarStyle::Plain))];
+        return vec![format!("{}: {}", key(name), inline(value, ScalarStyle::plain()))];
     }
     let lines = block(value).into_iter().map(|line| format!("  {line}"));
     [format!("{}:", key(name))].into_iter().chain(lines).collect()
@@ -63,7 +65,7 @@ pub(super) fn item(value: &Value) -> Vec<String> {
 }
 
 pub(super) fn key(name: &str) -> String {
-    inline(&name.into(), ScalarStyle::Plain)
+    inline(&name.into(), ScalarStyle::plain())
 }
 
 /// Returns whether every YAML parser reads the bare text as this string, in flow style too.

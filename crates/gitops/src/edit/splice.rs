@@ -148,15 +148,15 @@ impl Editor<'_> {
         let is_scalar = !value.is_array() && !value.is_object();
         let has_members = !self.members(node)?.is_empty();
         match (&node.content, value) {
-            (Content::Scalar(old, ScalarStyle::Literal), Value::String(new)) if is_similar_block(old, new) => {
+            (Content::Scalar(old, ScalarStyle::Literal { .. }), Value::String(new)) if is_similar_block(old, new) => {
                 return self.replace_block_text(node, new);
             }
-            (Content::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded), _) => {}
+            (Content::Scalar(_, ScalarStyle::Literal { .. } | ScalarStyle::Folded { .. }), _) => {}
             (Content::Scalar(_, style), _) if is_scalar && !node.is_null() => {
                 return Some((node.range.clone(), render::inline(value, *style)));
             }
             _ if parent.is_flow || (node.is_flow && has_members) => {
-                return Some((node.range.clone(), render::inline(value, ScalarStyle::Plain)));
+                return Some((node.range.clone(), render::inline(value, ScalarStyle::plain())));
             }
             (Content::Sequence(_), Value::Array(new)) if has_members && !new.is_empty() => {
                 return self.replace_items(node, new);
@@ -212,7 +212,7 @@ impl Editor<'_> {
         let members = self.members(collection)?;
         let (first, last) = (members.first()?, members.last()?);
         if collection.is_flow {
-            let bracketed = render::inline(value, ScalarStyle::Plain);
+            let bracketed = render::inline(value, ScalarStyle::plain());
             return Some((last.end..last.end, format!(", {}", &bracketed[1..bracketed.len() - 1])));
         }
         let line_break = self.line_break(first.start);

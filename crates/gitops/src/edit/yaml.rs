@@ -67,7 +67,7 @@ pub(crate) fn parse(text: &str) -> Option<Vec<Node>> {
     };
     let mut documents = Vec::new();
     while let Some(Ok((event, _))) = builder.events.next() {
-        if matches!(event, Event::DocumentStart(..)) {
+        if matches!(event, Event::DocumentStart { .. }) {
             let root = builder.next_event()?;
             documents.push(builder.node(root, 0)?);
         }
@@ -108,11 +108,11 @@ impl<'a> Builder<'a> {
             is_shared: event.anchor_id().is_some_and(|id| self.aliased.contains(&id)),
         };
         match event {
-            Event::Scalar(text, style, ..) => node.content = Content::Scalar(text.into_owned(), style),
-            Event::SequenceStart(style, ..) => {
+            Event::Scalar { value: text, style, .. } => node.content = Content::Scalar(text.into_owned(), style),
+            Event::SequenceStart { style, .. } => {
                 node.content = Content::Sequence(self.children(&mut node, style, depth)?)
             }
-            Event::MappingStart(style, ..) => {
+            Event::MappingStart { style, .. } => {
                 let mut children = self.children(&mut node, style, depth)?.into_iter();
                 let entries = std::iter::from_fn(|| children.next().zip(children.next()));
                 let mut entries: Vec<_> = entries.collect();
@@ -149,7 +149,7 @@ impl<'a> Builder<'a> {
 }
 
 fn is_end(event: &Event<'_>) -> bool {
-    matches!(event, Event::SequenceEnd | Event::MappingEnd)
+    matches!(event, Event::SequenceEnd { .. } | Event::MappingEnd { .. })
 }
 
 // === impl Node ===
@@ -210,7 +210,7 @@ impl Node {
     }
 
     pub(crate) fn is_null(&self) -> bool {
-        matches!(&self.content, Content::Scalar(text, ScalarStyle::Plain) if ["", "~", "null"].contains(&text.as_str()))
+        matches!(&self.content, Content::Scalar(text, ScalarStyle::Plain { .. }) if ["", "~", "null"].contains(&text.as_str()))
     }
 
     /// Returns whether the node can be the source of a value in the cluster. The API server adds
@@ -237,7 +237,7 @@ impl Node {
     pub(crate) fn to_value(&self) -> Value {
         match &self.content {
             _ if self.is_null() => Value::Null,
-            Content::Scalar(text, ScalarStyle::Plain) => text.parse().unwrap_or_else(|_| text.as_str().into()),
+            Content::Scalar(text, ScalarStyle::Plain { .. }) => text.parse().unwrap_or_else(|_| text.as_str().into()),
             Content::Scalar(text, _) => text.as_str().into(),
             Content::Sequence(items) => items.iter().map(Self::to_value).collect(),
             Content::Mapping(entries) => {

@@ -9,7 +9,7 @@ use serde_saphyr::granit_parser::ScalarStyle;
 use std::rc::Rc;
 
 static MISSING: Node = Node {
-    content: Content::Scalar(String::new(), ScalarStyle::Plain),
+    content: Content::Scalar(String::new(), ScalarStyle::plain()),
     range: 0..0,
     line: 1,
     is_flow: false,

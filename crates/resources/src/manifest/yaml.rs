@@ -4,7 +4,7 @@
 use super::{MAX_DEPTH, ParseError};
 use crate::limits::Size;
 use serde_json::{Map, Number, Value};
-use serde_saphyr::granit_parser::{self, Event, Marker, Parser, ScalarStyle, Span, StrInput};
+use serde_saphyr::granit_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput};
 use std::collections::HashMap;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -15,9 +15,8 @@ pub(super) enum Dialect {
 }
 
 pub(super) fn read(text: &str, dialect: Dialect, room: &mut Size) -> Result<Vec<Value>, ParseError> {
-    let options = granit_parser::options! { emit_comments: false };
     let mut reader = YamlReader {
-        parser: Parser::new_from_str_with_options(text, options),
+        parser: Parser::new_from_str(text),
         dialect,
         room,
         anchors: HashMap::new(),
@@ -25,11 +24,11 @@ pub(super) fn read(text: &str, dialect: Dialect, room: &mut Size) -> Result<Vec<
     let mut documents = Vec::new();
     loop {
         match reader.next()?.0 {
-            Event::DocumentStart(..) => {
+            Event::DocumentStart { .. } => {
                 let (event, span) = reader.next()?;
                 documents.push(reader.value(event, span.start, 0)?);
             }
-            Event::StreamEnd => return Ok(documents),
+            Event::StreamEnd { .. } => return Ok(documents),
             _ => {}
         }
     }
@@ -46,7 +45,7 @@ impl<'a> YamlReader<'a> {
     fn next(&mut self) -> Result<(Event<'a>, Span), ParseError> {
         match self.parser.next_event() {
             Some(event) => event.map_err(|error| syntax_error(*error.marker(), error.info())),
-            None => Ok((Event::StreamEnd, Span::default())),
+            None => Err(syntax_error(Marker::default(), "the text ends early")),
         }
     }
 
@@ -56,17 +55,31 @@ impl<'a> YamlReader<'a> {
             .spend(Size::of_text(event.scalar().map_or("", |(text, _)| text)))?;
         let (anchor, is_strict) = (event.anchor_id(), self.dialect == Dialect::Strict);
         let value = match event {
-            Event::Scalar(.., Some(_)) if is_strict => return Err(syntax_error(start, "tags are not supported")),
-            Event::Scalar(text, .., Some(tag)) => match tag.core_suffix() {
+            Event::Scalar { tag: Some(_), .. } if is_strict => {
+                return Err(syntax_error(start, "tags are not supported"));
+            }
+            Event::Scalar {
+                value: text,
+                tag: Some(tag),
+                ..
+            } => match tag.core_suffix() {
                 Some("bool" | "float" | "int" | "null") => plain_of_helm(&text),
                 _ => text.into(),
             },
-            Event::Scalar(text, ScalarStyle::Plain, ..) if is_strict => plain(&text),
-            Event::Scalar(text, ScalarStyle::Plain, ..) => plain_of_helm(&text),
-            Event::Scalar(text, ..) => text.into(),
-            Event::SequenceStart(..) => self.sequence(depth)?,
-            Event::MappingStart(..) => self.mapping(depth)?,
-            Event::Alias(anchor) => self.alias(anchor, start, depth)?,
+            Event::Scalar {
+                value: text,
+                style: ScalarStyle::Plain { .. },
+                ..
+            } if is_strict => plain(&text),
+            Event::Scalar {
+                value: text,
+                style: ScalarStyle::Plain { .. },
+                ..
+            } => plain_of_helm(&text),
+            Event::Scalar { value: text, .. } => text.into(),
+            Event::SequenceStart { .. } => self.sequence(depth)?,
+            Event::MappingStart { .. } => self.mapping(depth)?,
+            Event::Alias { anchor_id: anchor, .. } => self.alias(anchor, start, depth)?,
             _ => return Err(syntax_error(start, "a value is expected")),
         };
         self.remember(anchor, &value)?;
@@ -96,8 +109,8 @@ impl<'a> YamlReader<'a> {
     fn key(&mut self, event: Event<'a>, start: Marker) -> Result<String, ParseError> {
         let anchor = event.anchor_id();
         let key = match event {
-            Event::Scalar(text, ..) => text.into(),
-            Event::Alias(anchor) => self.alias(anchor, start, 0)?,
+            Event::Scalar { value: text, .. } => text.into(),
+            Event::Alias { anchor_id: anchor, .. } => self.alias(anchor, start, 0)?,
             _ => Value::Null,
         };
         self.remember(anchor, &key)?;
@@ -112,7 +125,7 @@ impl<'a> YamlReader<'a> {
         let mut items = Vec::new();
         loop {
             match self.next()? {
-                (Event::SequenceEnd, _) => return Ok(items.into()),
+                (Event::SequenceEnd { .. }, _) => return Ok(items.into()),
                 (event, span) => items.push(self.value(event, span.start, depth + 1)?),
             }
         }
@@ -122,10 +135,11 @@ impl<'a> YamlReader<'a> {
         let mut members = Map::new();
         loop {
             let (event, start) = match self.next()? {
-                (Event::MappingEnd, _) => return Ok(members.into()),
+                (Event::MappingEnd { .. }, _) => return Ok(members.into()),
                 (event, span) => (event, span.start),
             };
-            let is_merge = self.dialect == Dialect::Helm && event.scalar() == Some(("<<", ScalarStyle::Plain));
+            let is_merge =
+                self.dialect == Dialect::Helm && matches!(event.scalar(), Some(("<<", ScalarStyle::Plain { .. })));
             let key = self.key(event, start)?;
             if members.contains_key(&key) && self.dialect == Dialect::Strict {
                 return Err(syntax_error(

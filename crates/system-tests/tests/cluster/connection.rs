@@ -138,7 +138,10 @@ async fn start_proxy(api_port: u16) -> String {
 pub(crate) fn tls_acceptor(cluster: &TestCluster) -> TlsAcceptor {
     let certificate = CertificateDer::from_pem_file(cluster.certificate()).unwrap();
     let key = PrivateKeyDer::from_pem_file(cluster.certificate().with_extension("key")).unwrap();
-    let tls = ServerConfig::builder().with_no_client_auth();
+    let tls = ServerConfig::builder_with_provider(opsdeck_outgoing::tls_provider())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
     TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).unwrap()))
 }
 

@@ -49,7 +49,7 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Symptom> {
     let Some(schedule) = parse_schedule(&spec.schedule, spec.time_zone.as_deref()) else {
         return check_invalid(index, cron_job, spec);
     };
-    let next = |time: Timestamp| Some(schedule.find_next(time).ok()?.timestamp());
+    let next = |time: Timestamp| start_after(&schedule, time);
     let due = next(last)?;
     let second = next(due)?;
     let interval = second.duration_since(due);
@@ -125,7 +125,12 @@ fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> O
 pub fn next_run(cron_job: &CronJob, now: Timestamp) -> Option<Timestamp> {
     let spec = cron_job.spec.as_ref().filter(|spec| spec.suspend != Some(true))?;
     let schedule = parse_schedule(&spec.schedule, spec.time_zone.as_deref())?;
-    Some(schedule.find_next(now).ok()?.timestamp())
+    start_after(&schedule, now)
+}
+
+fn start_after(schedule: &Crontab, time: Timestamp) -> Option<Timestamp> {
+    let time = jiff_of_cronexpr::Timestamp::from_second(time.as_second()).ok()?;
+    Timestamp::from_second(schedule.find_next(time).ok()?.timestamp().as_second()).ok()
 }
 
 /// Parses a schedule. Without a time zone, the controller uses its own, which is usually UTC.
