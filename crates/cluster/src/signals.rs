@@ -262,7 +262,13 @@ impl Sampler {
         // Only the log of its proxy may show that a workload has recovered.
         let proxies = problems.clone().flat_map(|it| counts.proxies_of(it));
         let suspects = counts.suspects(&cluster.log_rules).chain(proxies).cloned().collect();
-        logs_to_sample(cluster, &problems.cloned().collect(), suspects, now)
+        logs_to_sample(
+            cluster,
+            &problems.cloned().collect(),
+            suspects,
+            &counts.shared_proxies(),
+            now,
+        )
     }
 
     /// Returns the longest wait of a log. During the first pass, the budget tells its length.

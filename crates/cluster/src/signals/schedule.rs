@@ -83,21 +83,23 @@ pub(super) fn next_reads(
         }
     }
     waiting.sort_by_key(|read| (!read.history.needs_full_read, !read.is_due, read.history.last));
-    // Each group can use this many quarters of the remaining budget.
-    type Group = (fn(&Read<'_>) -> bool, usize);
-    let groups: [Group; 3] = [
-        (|read| read.priority == Priority::Problem, 2),
-        (|read| read.is_due, 3),
-        (|read| read.priority != Priority::Routine, 2),
-    ];
     let (mut waiting, mut reads) = (Vec::from_iter(waiting.into_iter().map(Some)), Vec::new());
-    for (is_member, quarters) in groups {
+    let mut take_group = |is_member: fn(&Read<'_>) -> bool, budget: usize| {
         let members = waiting.iter_mut().filter(|read| read.as_ref().is_some_and(is_member));
         let members = shares::take_turns(members.collect(), |read| {
             read.as_ref().map_or("", |it| &it.workload.namespace)
         });
-        budget -= take(members, budget.saturating_mul(quarters) / 4, &mut reads);
-    }
+        take(members, budget, &mut reads)
+    };
+    budget -= take_group(|read| read.priority == Priority::Problem, budget / 2);
+    let watched = take_group(|read| read.priority == Priority::Watched, budget / 4);
+    budget -= watched;
+    budget -= take_group(|read| read.is_due, budget.saturating_mul(3) / 4);
+    // The watched logs count against the half for urgent ones, so that they delay no routine read.
+    budget -= take_group(
+        |read| read.priority != Priority::Routine,
+        budget.saturating_sub(watched) / 2,
+    );
     budget -= take(waiting.iter_mut().collect(), budget, &mut reads);
     let lacks_start = |read: &&mut Read<'_>| {
         let is_old = read

@@ -136,7 +136,7 @@ async fn only_new_revision_makes_a_suspect() {
         metadata["labels"]["pod-template-hash"] = hash.into();
         metadata["ownerReferences"][0]["name"] = format!("web0-{hash}").into();
         lab.cluster.add("Pod", vec![pod]).unwrap();
-        let targets = opsdeck_diagnosis::logs_to_sample(&lab.cluster, &[].into(), [].into(), at(1));
+        let targets = opsdeck_diagnosis::logs_to_sample(&lab.cluster, &[].into(), [].into(), &[].into(), at(1));
         assert_eq!(targets[0].is_urgent(), is_urgent);
     }
 }
@@ -204,4 +204,61 @@ fn crowded_namespace_delays_only_itself() {
     ];
     let [_, _, problems, others] = waits(groups, 40);
     assert!(problems == 10 && others <= 200, "{problems} {others}");
+}
+
+#[test]
+fn watched_logs_pass_earlier_changes() {
+    let groups = |priority| {
+        [
+            ("shop", priority, 30),
+            ("shop", Priority::Suspect, 250),
+            ("shop", Priority::Routine, 3600),
+        ]
+    };
+    let [watched, _, routine] = waits(groups(Priority::Watched), 370);
+    let [as_suspect, _, routine_before] = waits(groups(Priority::Suspect), 370);
+    assert_eq!(watched, 10);
+    assert!(as_suspect > 10 && routine <= routine_before, "{as_suspect} {routine}");
+}
+
+/// `web0` is a proxy in front of `web1` to `web3`, which log nothing. From second 300, the requests
+/// to `web2` fail.
+fn with_proxy(uri: &str, elapsed: Duration) -> Option<(u16, String)> {
+    let Some((_, since)) = uri.split_once("sinceTime=") else {
+        return with_logs(uri, elapsed);
+    };
+    let since = since[..20].parse::<Timestamp>().unwrap().duration_since(at(0));
+    let line = |(second, backend): (i64, i64)| {
+        let status = if backend == 2 && second >= 300 { 500 } else { 200 };
+        format!(
+            "{} method=GET path=/cart status={status} upstream=web{backend}:80\n",
+            at(second)
+        )
+    };
+    let seconds = since.as_secs()..elapsed.as_secs() as i64;
+    let requests = seconds.flat_map(|second| (1..4).map(move |backend| (second, backend)));
+    let is_proxy = uri.contains("/pods/web0-");
+    Some((200, requests.filter(|_| is_proxy).map(line).collect()))
+}
+
+#[tokio::test(start_paused = true)]
+async fn proxy_shows_failure_within_three_rounds() {
+    let mut lab = Lab::new(0, SERVER, with_proxy);
+    for number in 0..600 {
+        let name = format!("web{number}");
+        let [mut deployment, mut pod] = workload(&name);
+        pod["metadata"]["labels"]["app"] = json!(name);
+        deployment["spec"]["template"]["metadata"] = json!({"labels": {"app": name}});
+        let spec = json!({"selector": {"app": name}, "ports": [{"port": 80}]});
+        let service = json!({"metadata": {"name": name, "namespace": "shop"}, "spec": spec});
+        for (kind, object) in [("Deployment", deployment), ("Pod", pod), ("Service", service)] {
+            lab.cluster.add(kind, vec![object]).unwrap();
+        }
+    }
+    let cluster = run(&mut lab, 33).await;
+    let backend = ResourceRef::new("Deployment", "shop", "web2");
+    let findings = diagnose(&cluster, at(330)).findings;
+    assert_eq!(Vec::from_iter(findings.iter().map(|it| &it.resource)), [&backend]);
+    assert!(cluster.log_counts.suspects(&cluster.log_rules).any(|it| *it == backend));
+    assert!(lab.requests("/pods/web0-").len() >= 33);
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
 use crate::{
     facts::{
@@ -23,6 +23,8 @@ use crate::{
 const MAX_PODS: usize = 2;
 const MAX_CONTAINERS: usize = 4;
 const MAX_FURTHER_CONTAINERS: usize = 8;
+/// Most failures begin within this time after a change.
+const WATCH_TIME: SignedDuration = SignedDuration::from_mins(2);
 
 /// A workload with ready pods.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,6 +45,8 @@ pub struct LogTarget {
 pub enum Priority {
     /// The proof of a fix can be waiting for the log.
     Problem,
+    /// The workload has just changed, or is a proxy whose log shows the failures of several others.
+    Watched,
     /// The workload keeps logging errors, or has changed within [`SIGNAL_WINDOW`].
     Suspect,
     Routine,
@@ -55,27 +59,28 @@ impl LogTarget {
 }
 
 /// Returns all workloads with ready pods by priority, which their callers and callees share.
+/// `proxies` are those of [`crate::LogCounts::shared_proxies`].
 pub fn logs_to_sample(
     cluster: &Cluster,
     problems: &BTreeSet<ResourceRef>,
     mut suspects: BTreeSet<ResourceRef>,
+    proxies: &BTreeSet<ResourceRef>,
     now: Timestamp,
 ) -> Vec<LogTarget> {
     let index = Index::new(cluster, now);
     let serving = || (index.workloads.iter()).filter(|workload| !workload.is_batch() && workload.ready > 0);
-    let has_changed = |workload: &&Workload<'_>| {
-        // A further replica is no change, so only the first pod of the newest revision counts.
-        let newest = workload
-            .pods
-            .iter()
-            .max_by_key(|pod| created(&pod.metadata))
-            .and_then(|pod| revision(pod));
-        let pods = workload.pods.iter().filter(|pod| revision(pod) == newest);
-        let rollout = pods.filter_map(|pod| created(&pod.metadata)).min();
-        let mut times = rollout.into_iter().chain(last_config_change(&index, workload));
-        times.any(|time| index.age(time) <= SIGNAL_WINDOW)
-    };
-    suspects.extend(serving().filter(has_changed).map(|workload| workload.resource.clone()));
+    let mut watched = BTreeSet::from_iter(proxies);
+    for workload in serving() {
+        let Some(age) = last_change(&index, workload).map(|time| index.age(time)) else {
+            continue;
+        };
+        if age <= SIGNAL_WINDOW {
+            suspects.insert(workload.resource.clone());
+        }
+        if age <= WATCH_TIME {
+            watched.insert(&workload.resource);
+        }
+    }
     let [of_problems, of_suspects] = [problems, &suspects].map(|objects| {
         let mut related = index.all_callers(objects);
         let workloads = objects.iter().filter_map(|resource| index.workload(resource));
@@ -96,6 +101,7 @@ pub fn logs_to_sample(
         config_maps: config_maps(workload).collect(),
         priority: match &workload.resource {
             resource if of_problems.contains(resource) => Priority::Problem,
+            resource if watched.contains(resource) => Priority::Watched,
             resource if of_suspects.contains(resource) => Priority::Suspect,
             _ => Priority::Routine,
         },
@@ -103,6 +109,15 @@ pub fn logs_to_sample(
     let mut targets: Vec<_> = targets.filter(|target| !target.containers.is_empty()).collect();
     targets.sort_by_key(|target| (target.priority, !suspects.contains(&target.workload)));
     targets
+}
+
+/// A further replica is no change, so only the first pod of the newest revision counts.
+fn last_change<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Timestamp> {
+    let newest = workload.pods.iter().max_by_key(|pod| created(&pod.metadata));
+    let newest = newest.and_then(|pod| revision(pod));
+    let pods = workload.pods.iter().filter(|pod| revision(pod) == newest);
+    let rollout = pods.filter_map(|pod| created(&pod.metadata)).min();
+    rollout.into_iter().chain(last_config_change(index, workload)).max()
 }
 
 /// Returns the ConfigMaps of the stopped workloads and the running Jobs that share a namespace.

@@ -211,14 +211,15 @@ impl LogCounts {
     /// Returns the workloads whose errors may become a problem. Most healthy programs log an
     /// occasional error, so following each one would mean following the whole cluster.
     pub fn suspects<'a>(&'a self, rules: &'a LogRules) -> impl Iterator<Item = &'a ResourceRef> {
-        self.workloads.iter().filter_map(|(workload, containers)| {
+        let by_own_log = self.workloads.iter().filter_map(|(workload, containers)| {
             let is_suspect = containers.values().any(|counts| {
                 let errors: u32 = counts.recent_errors().sum();
                 // One line is enough for the rule of a team.
                 errors >= MIN_SUSPECT_ERRORS || (errors > 0 && (counts.is_idle() || rules.apply_to(workload)))
             });
             is_suspect.then_some(workload)
-        })
+        });
+        by_own_log.chain(self.failing_callees())
     }
 
     /// Returns whether a workload has logged errors since a time, and each has ended or paused. An

@@ -6,8 +6,8 @@ use std::{
 };
 
 use super::{
-    Call, ContainerCounts, Link, LogCounts,
-    interval::{Interval, time_of},
+    Call, ContainerCounts, Link, LogCounts, MIN_SUSPECT_ERRORS,
+    interval::{INTERVAL, Interval, time_of},
 };
 use crate::{
     logs::upstreams::Upstream,
@@ -15,7 +15,31 @@ use crate::{
     signals::{Point, Series},
 };
 
+/// A read of a proxy is worth more than one of a server if it tells of this many workloads.
+const MIN_SHARED_CALLEES: usize = 3;
+
 impl LogCounts {
+    /// Returns the proxies whose logs count the requests of several workloads.
+    pub fn shared_proxies(&self) -> BTreeSet<ResourceRef> {
+        let mut callees = BTreeMap::<_, usize>::new();
+        for proxy in self.proxies.values().flatten() {
+            *callees.entry(proxy).or_default() += 1;
+        }
+        callees.retain(|_, count| *count >= MIN_SHARED_CALLEES);
+        callees.into_keys().cloned().collect()
+    }
+
+    /// Returns the workloads for which a proxy has logged failed requests in its last minute.
+    pub(super) fn failing_callees(&self) -> impl Iterator<Item = &ResourceRef> {
+        self.proxies.keys().filter(|callee| {
+            let failures = self.calls_to(callee).filter_map(|(counts, call)| {
+                let (last, _) = counts.intervals.last_key_value()?;
+                Some(call.totals_since(time_of(last + INTERVAL - 60)).failed)
+            });
+            failures.sum::<u32>() >= MIN_SUSPECT_ERRORS
+        })
+    }
+
     /// Returns the proxies whose logs count the requests of a workload.
     pub fn proxies_of(&self, workload: &ResourceRef) -> impl Iterator<Item = &ResourceRef> + use<'_> {
         self.proxies.get(workload).into_iter().flatten()

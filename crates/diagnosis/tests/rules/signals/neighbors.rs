@@ -41,7 +41,13 @@ fn with_worker(before: &str, after: &str) -> Shop {
 #[test]
 fn problem_adds_further_pods_of_callees() {
     for (problem, expected) in [("web", &["orders-2-b"][..]), ("orders", &["orders-2-b"]), ("mail", &[])] {
-        let targets = logs_to_sample(&with_three_pods().0, &[workload(problem)].into(), [].into(), ago(0));
+        let targets = logs_to_sample(
+            &with_three_pods().0,
+            &[workload(problem)].into(),
+            [].into(),
+            &[].into(),
+            ago(0),
+        );
         let further = targets.iter().flat_map(|target| &target.further);
         assert_eq!(Vec::from_iter(further.map(|(it, _)| it.pod.as_str())), expected);
     }
