@@ -2,7 +2,7 @@ SHELL := bash
 .DEFAULT_GOAL := help
 .PHONY: help run dev build build-static dist test test-system test-slow test-seeds test-all test-status test-rust test-cluster test-e2e test-node test-shops \
 	conformance contract generate cluster soak fuzz measure measure-diagnosis measure-repairs measure-requests \
-	measure-busy bench lint fmt deny bundle shots
+	measure-busy measure-reads bench lint fmt deny bundle shots
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
 # Overrides `build.target-dir` of the user's Cargo configuration, as scripts/env.sh does.
@@ -141,6 +141,9 @@ ifdef OPSDECK_COSTS
 else
 	@scripts/ignored-tests.sh cluster busy --nocapture
 endif
+
+measure-reads: ## Time each GET, page and command that reads, at two sizes; needs OPSDECK_BIN
+	@scripts/costs/measure_reads.py $${OPSDECK_BIN:?must be the path of a release build}
 
 measure-diagnosis: ## Measure the diagnosis of 10 000 pods and of large recordings; needs OPSDECK_BIN
 	@scripts/tools.sh cluster

@@ -5,7 +5,7 @@ from typing import Any
 
 Json = dict[str, Any]
 
-NAMESPACE, NODE = "@namespace@", "@node@"
+NAMESPACE, NODE, POD_IP = "@namespace@", "@node@", "@ip@"
 CREATED = "2025-01-01T08:00:00Z"
 # The replicas of a team's Deployments, which gives 280 of them for 1 000 pods.
 REPLICAS = [2, 2, 2, 3, 3, 3, 4, 4, 5, 8]
@@ -14,6 +14,9 @@ APPS = [f"app-{number}" for number in range(len(REPLICAS))]
 # A webhook adds a proxy to these pods, so their templates lack it.
 MESHED_APPS = APPS[2::3]
 SIDECAR = "istio-proxy"
+# The namespace of the ingress controller, and the app of each team behind it.
+INGRESS, EXPOSED_APP = "ingress-nginx", APPS[0]
+INGRESS_REPLICAS = 2
 # Kubernetes generates no names with 0, 1 or 3, and the queries for Prometheus rely on that.
 GENERATED_DIGITS = str.maketrans("013", "bcd")
 
@@ -88,6 +91,10 @@ def sidecar() -> Json:
     }
 
 
+def pod_name(app: str, revision: int, number: int) -> str:
+    return f"{app}-7d4b9c6f{revision}-{f'{number:05}'.translate(GENERATED_DIGITS)}"
+
+
 def pod(app: str, revision: int, number: int, time: str = CREATED, state: str = "Ready") -> Json:
     """`state` is Ready, Running, or the reason why the container waits."""
     spec, owner = pod_spec(app, revision), f"{app}-7d4b9c6f{revision}"
@@ -111,13 +118,13 @@ def pod(app: str, revision: int, number: int, time: str = CREATED, state: str = 
         containers.append(container | {"name": SIDECAR, "image": proxy["image"], "imageID": proxy["image"]})
     status = {
         "phase": "Running" if runs else "Pending",
-        "podIP": "10.1.0.1",
+        "podIP": POD_IP,
         "startTime": time,
         "conditions": conditions("PodReadyToStartContainers Initialized PodScheduled", time)
         + conditions("Ready ContainersReady", time, str(state == "Ready")),
         "containerStatuses": containers,
     }
-    name = f"{owner}-{f'{number:05}'.translate(GENERATED_DIGITS)}"
+    name = pod_name(app, revision, number)
     return make("Pod", name, owned(app, revision, "ReplicaSet", owner, time), spec=spec, status=status)
 
 
@@ -137,11 +144,11 @@ def workload(kind: str, app: str, revision: int, replicas: int, ready: int, time
     return make(kind, name, metadata, spec=spec, status=status)
 
 
-def event(pod_name: str, reason: str, time: str) -> Json:
-    about = {"kind": "Pod", "namespace": NAMESPACE, "name": pod_name}
+def event(name: str, reason: str, time: str) -> Json:
+    about = {"kind": "Pod", "namespace": NAMESPACE, "name": name}
     content = {"involvedObject": about, "type": "Normal", "reason": reason, "message": reason, "lastTimestamp": time}
     source = {"component": "default-scheduler" if reason == "Scheduled" else "kubelet"}
-    return make("Event", f"{pod_name}.{reason.lower()}") | content | {"source": source}
+    return make("Event", f"{name}.{reason.lower()}") | content | {"source": source}
 
 
 def node(number: int, heartbeat: str = CREATED) -> Json:
@@ -165,3 +172,12 @@ def team(events_at: str) -> Iterator[Json]:
         yield make("Service", app, metadata, spec={"clusterIP": "10.96.0.9", "selector": {"app": app}, "ports": ports})
         yield make("ConfigMap", app, metadata, data={f"OPTION_{key}": f"{NAMESPACE}-{key}" for key in range(5)})
         yield make("Secret", app, metadata, data={"password": "c2VjcmV0"})
+
+
+def ingress_controller() -> Iterator[Json]:
+    for kind in ("Deployment", "ReplicaSet"):
+        yield workload(kind, "controller", 1, INGRESS_REPLICAS, INGRESS_REPLICAS)
+    yield from (pod("controller", 1, replica) for replica in range(INGRESS_REPLICAS))
+    yield make("ServiceAccount", "default")
+    yield make("ConfigMap", "controller", data={})
+    yield make("Secret", "controller", data={"password": "c2VjcmV0"})

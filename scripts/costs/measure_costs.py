@@ -11,15 +11,17 @@ from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+from inventory import APPS, EXPOSED_APP
 from report import Figures, table
 from simulation import Simulation, Usage
 
 FAILING_WORKLOADS = 20
 FAILED_PULLS = 5
+FAILED_DEPLOYS = 5
 # Each fault takes a team of its own, and routine work needs the others.
-MIN_PODS = 500
+MIN_PODS = 600
 # The runs of a stage are side by side. Those that measure mainly time have a stage of their own.
-STAGES = ["logs-10000,prometheus-10000", "cpu-1000,cpu-10000,logs-20000", "limit-150000", "diagnose"]
+STAGES = ["logs-10000,prometheus-10000", "cpu-1000,cpu-10000,logs-20000", "ingress-10000", "limit-150000", "diagnose"]
 
 
 @dataclass
@@ -46,13 +48,25 @@ def rest_and_deploys(cluster: Simulation, seconds: Seconds) -> Figures:
     return figures | {"Writes to etcd during deploys, MB an hour": written * 3600 / seconds.phase / 1e6}
 
 
-def failed_requests(cluster: Simulation) -> Figures:
-    delays = cluster.fail_requests(min(FAILING_WORKLOADS, len(cluster.teams) // 3))
+def noticed(fault: str, delays: list[float]) -> Figures:
     return {
-        "Failing requests noticed, % of workloads": 100 * statistics.mean(map(math.isfinite, delays)),
-        "Failing requests noticed, median s": statistics.median(delays),
-        "Failing requests noticed, longest s": max(delays),
+        f"{fault} noticed, % of workloads": 100 * statistics.mean(map(math.isfinite, delays)),
+        f"{fault} noticed, median s": statistics.median(delays),
+        f"{fault} noticed, longest s": max(delays),
     }
+
+
+def failed_requests(cluster: Simulation, apps: list[str]) -> Figures:
+    count = min(FAILING_WORKLOADS, len(cluster.teams) // 3)
+    return noticed("Failing requests", cluster.fail_requests([apps[it % len(apps)] for it in range(count)]))
+
+
+def failed_deploys(cluster: Simulation) -> Figures:
+    delays = []
+    for _ in range(FAILED_DEPLOYS):
+        cluster.run(7, cluster.elections)
+        delays.append(cluster.fail_deploy())
+    return noticed("Failing deploys", delays)
 
 
 def failed_pulls(cluster: Simulation) -> Figures:
@@ -88,7 +102,16 @@ def cpu(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
 
 def logs(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
     with cluster.serve(binary):
-        return rest_and_deploys(cluster, seconds) | failed_requests(cluster) | failed_pulls(cluster) | memory(cluster)
+        figures = rest_and_deploys(cluster, seconds)
+        # Logs are read in turns, so workloads of the same name would all show one moment of a pass.
+        figures |= failed_requests(cluster, APPS)
+        return figures | failed_deploys(cluster) | failed_pulls(cluster) | memory(cluster)
+
+
+def ingress(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
+    cluster.add_ingress()
+    with cluster.serve(binary):
+        return rest_and_deploys(cluster, seconds) | failed_requests(cluster, [EXPOSED_APP]) | memory(cluster)
 
 
 def prometheus(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
@@ -107,6 +130,7 @@ def limit(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
 RUNS: dict[str, Callable[[Simulation, str, Seconds], Figures]] = {
     "cpu": cpu,
     "logs": logs,
+    "ingress": ingress,
     "prometheus": prometheus,
     "limit": limit,
 }

@@ -24,6 +24,10 @@ def table(run: str, measured: Figures, baseline: Figures | None = None) -> str:
     for name, value in measured.items():
         compared = [number(baseline[name]), ratio(value, baseline[name])] if baseline else []
         rows.append([name, number(value), *compared])
+    return markdown(rows)
+
+
+def markdown(rows: list[list[str]]) -> str:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    rows.insert(1, ["-" * width for width in widths])
+    rows = [rows[0], ["-" * width for width in widths], *rows[1:]]
     return "".join(f"| {' | '.join(map(str.ljust, row, widths, strict=True))} |\n" for row in rows)

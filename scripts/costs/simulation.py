@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.request import urlopen
 
-from inventory import APPS, REPLICAS, REVISIONS, event, make, node, pod, team, workload
+from inventory import INGRESS, REPLICAS, REVISIONS, event, ingress_controller, make, node, pod, team, workload
 from prometheus import Prometheus
 from stand_in import StandIn, encode, timestamp
 
@@ -30,6 +30,7 @@ START_TIMEOUT_SECONDS = 600
 ALLOCATOR = {"MALLOC_ARENA_MAX": "2", "MALLOC_MMAP_THRESHOLD_": "131072"}
 NOTICE_TIMEOUT_SECONDS = 300
 NOTICE_POLL_SECONDS = 3
+POD_START_SECONDS = 2
 LOG_FILTER = "error,opsdeck_controllers::diagnoser=debug"
 DIAGNOSED = re.compile(r"diagnosed .*is_partial=(true|false)")
 
@@ -62,9 +63,16 @@ class Simulation:
         api.noisy = set(self.teams[::3])
         self.prometheus = Prometheus(self.teams)
         self.deployed: set[str] = set()
+        self.turns = itertools.count()
         chance.shuffle(self.teams)
         for server in (api, self.prometheus):
             threading.Thread(target=server.serve_forever, daemon=True).start()
+
+    def add_ingress(self) -> None:
+        self.api.write("", make("Namespace", INGRESS))
+        for item in ingress_controller():
+            self.api.write(INGRESS, item)
+        self.api.exposed = sorted(self.teams)
 
     @contextlib.contextmanager
     def serve(self, binary: str, *flags: str) -> Iterator[None]:
@@ -143,13 +151,13 @@ class Simulation:
     def churn(self, second: int) -> None:
         """Six deploys and six scalings a minute."""
         if second % 5 == 0:
-            namespace = self.teams[second // 10 % len(self.teams)]
+            namespace = self.teams[next(self.turns) // 2 % len(self.teams)]
             threading.Thread(target=self.scale if second % 10 else self.deploy, args=[namespace], daemon=True).start()
 
     def start_pod(self, namespace: str, app: str, revision: int, number: int) -> None:
         now = timestamp()
         for state, reason in [("ContainerCreating", "Scheduled"), ("Running", "Pulled"), ("Ready", "Started")]:
-            time.sleep(state != "ContainerCreating")
+            time.sleep(0 if state == "ContainerCreating" else POD_START_SECONDS / 2)
             self.api.write(namespace, item := pod(app, revision, number, now, state))
             self.api.write(namespace, event(item["metadata"]["name"], reason, now))
 
@@ -173,11 +181,20 @@ class Simulation:
         for kind in ("Deployment", "ReplicaSet"):
             self.api.write(namespace, workload(kind, app, REVISIONS, replicas + 1, replicas + 1))
 
-    def fail_requests(self, workloads: int) -> list[float]:
+    def fail_requests(self, apps: list[str]) -> list[float]:
         """Makes ready workloads fail most requests. Returns the seconds until each is noticed, or infinity."""
         started = time.time()
-        # Logs are read in turns, so workloads of the same name would all show one moment of a pass.
-        self.api.failing = {self.teams.pop(): (APPS[number % len(APPS)], started) for number in range(workloads)}
+        self.api.failing = {self.teams.pop(): (app, started) for app in apps}
+        return self.wait_for_problems(started)
+
+    def fail_deploy(self) -> float:
+        """Releases pods that become ready, and fail most requests. Counts from the first ready pod."""
+        namespace, started = self.teams.pop(), time.time() + POD_START_SECONDS
+        self.api.failing = {namespace: (f"{DEPLOYED_APP}-7d4b9c6f{REVISIONS + 1}", started)}
+        threading.Thread(target=self.deploy, args=[namespace], daemon=True).start()
+        return self.wait_for_problems(started)[0]
+
+    def wait_for_problems(self, started: float) -> list[float]:
         delays = dict.fromkeys(self.api.failing, math.inf)
         for second in range(NOTICE_TIMEOUT_SECONDS):
             time.sleep(max(0, started + second - time.time()))

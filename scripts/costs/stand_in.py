@@ -15,7 +15,18 @@ from queue import Empty, SimpleQueue
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-from inventory import NAMESPACE, NODE, SIDECAR, Json
+from inventory import (
+    EXPOSED_APP,
+    INGRESS,
+    INGRESS_REPLICAS,
+    NAMESPACE,
+    NODE,
+    POD_IP,
+    REVISIONS,
+    SIDECAR,
+    Json,
+    pod_name,
+)
 
 Key = tuple[str, str]
 
@@ -31,6 +42,10 @@ FAILURE = 'level=error msg="cannot price the order" status=500'
 
 def timestamp(seconds: float | None = None) -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
+
+
+def address(key: Key) -> str:
+    return "10.{}.{}.{}".format(*zlib.crc32("/".join(key).encode()).to_bytes(4)[1:])
 
 
 def encode(value: Json) -> bytes:
@@ -69,13 +84,16 @@ class StandIn(ThreadingHTTPServer):
         self.failing: dict[str, tuple[str, float]] = {}
         # The namespaces whose pods have always failed a few requests.
         self.noisy: set[str] = set()
+        # The namespaces behind the ingress controller.
+        self.exposed: list[str] = []
         self.requests = 0
         self.first_incidents: dict[str, float] = {}
         self.pages: dict[str, tuple[int, list[Key]]] = {}
 
     def render(self, key: Key, text: bytes) -> bytes:
         node = b"node-%d" % (zlib.crc32("".join(key).encode()) % self.nodes)
-        return text.replace(NAMESPACE.encode(), key[0].encode()).replace(NODE.encode(), node)
+        text = text.replace(NAMESPACE.encode(), key[0].encode()).replace(NODE.encode(), node)
+        return text.replace(POD_IP.encode(), address(key).encode())
 
     def write(self, namespace: str, item: Json, plural: str = "", delete: bool = False) -> bytes:
         plural, key = plural or item["kind"].lower() + "s", (namespace, item["metadata"]["name"])
@@ -221,6 +239,8 @@ class Handler(BaseHTTPRequestHandler):
         start = now - min(int(self.query.get("sinceSeconds", 3600)), int(self.query.get("tailLines", 3600)))
         if "sinceTime" in self.query:
             start = max(start, int(datetime.fromisoformat(self.query["sinceTime"]).timestamp()))
+        if self.namespace == INGRESS:
+            return self.send_ingress_log(range(start, now))
         app, since = self.server.failing.get(self.namespace, ("", math.inf))
         failing = since if self.name.startswith(f"{app}-") else math.inf
         is_noisy, offset = self.namespace in self.server.noisy, zlib.crc32(f"{self.namespace}/{self.name}".encode())
@@ -232,3 +252,18 @@ class Handler(BaseHTTPRequestHandler):
 
         lines = (f"{timestamp(at)} {result(at)} method=GET path=/orders duration=9ms\n" for at in range(start, now))
         self.reply("".join(lines).encode()[: int(self.query.get("limitBytes", 1 << 30))])
+
+    def send_ingress_log(self, seconds: range) -> None:
+        """The replicas take turns to pass one request a second to each team."""
+        replica, limit = self.name != pod_name("controller", 1, 0), int(self.query.get("tailLines", 3000))
+        backend, lines = pod_name(EXPOSED_APP, REVISIONS, 0), list[str]()
+        for second in reversed(seconds):
+            for team in self.server.exposed[(second + replica) % INGRESS_REPLICAS :: INGRESS_REPLICAS]:
+                app, since = self.server.failing.get(team, ("", math.inf))
+                status = 500 if app == EXPOSED_APP and second > since and second % 5 > 0 else 200
+                request = f'192.0.2.7 - - [01/Jan/2026:00:00:00 +0000] "GET /orders HTTP/1.1" {status} 612 "-" "curl"'
+                upstream = f"[{team}-{EXPOSED_APP}-80] [] {address((team, backend))}:8080 612 0.009 {status}"
+                lines.append(f"{timestamp(second)} {request} 80 0.009 {upstream} {second:032x}\n")
+            if len(lines) >= limit:
+                break
+        self.reply("".join(reversed(lines[:limit])).encode()[: int(self.query.get("limitBytes", 1 << 30))])
