@@ -99,8 +99,8 @@ impl Server {
 
     async fn connect(&self, client: &Client, login: Option<&Login>) -> Result<AsyncSmtpConnection, Failure> {
         let stream: Box<dyn AsyncTokioStream> = match self.tls {
-            Tls::Implicit => Box::new(Transport::new(client.connect_tls(&self.host, self.port).await?)),
-            Tls::Upgrade | Tls::None => Box::new(Transport::new(client.connect(&self.host, self.port).await?)),
+            Tls::Implicit => Box::new(Transport(client.connect_tls(&self.host, self.port).await?)),
+            Tls::Upgrade | Tls::None => Box::new(Transport(client.connect(&self.host, self.port).await?)),
         };
         let name = ClientId::Domain(self.helo.clone());
         let failure = |error: smtp::Error| self.failure(&error);

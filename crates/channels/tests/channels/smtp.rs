@@ -212,7 +212,7 @@ async fn endless_line_ends_the_attempt() {
     let script = async |connection: &mut Connection| while connection.write_all(&[b'2'; 4096]).await.is_ok() {};
     let outcome = send_to(script, &[]).await;
     assert!(
-        outcome.verdict == RETRY && outcome.answer.contains("too long"),
+        outcome.verdict == RETRY && outcome.answer.contains("too large"),
         "{outcome:?}"
     );
 }
