@@ -266,7 +266,7 @@ install_libfuzzer() {
     '[dependencies]' "libfuzzer-sys = '=$LIBFUZZER_SYS'" >"$1/Cargo.toml"
   touch "$1/lib.rs"
   "${CARGO:-cargo}" build --quiet --release --manifest-path "$1/Cargo.toml" --target-dir "$1/target"
-  mv "$1"/target/release/deps/*.rlib "$1"
+  mv "$1"/target/release/build/*/*/out/*.{rlib,rmeta} "$1"
   mv "$1"/liblibfuzzer_sys-*.rlib "$1/liblibfuzzer_sys.rlib"
   rm -rf "$1/target"
 }

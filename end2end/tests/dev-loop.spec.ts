@@ -14,7 +14,7 @@ const COPY = `set -euo pipefail
   git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$0"
   mkdir "$0/target" && cd "$CARGO_TARGET_DIR"
   find . \\( -name incremental -o -name '*opsdeck*' \\) -prune -o -type f \\( -path './debug/*' -o -path '*/wasm-dev/*' \\) \\
-    \\( ! -path '*/deps/*' -o -name '*.*' \\) -print0 | xargs -0 cp -a --parents -t "$0/target"`;
+    -print0 | xargs -0 cp -a --parents -t "$0/target"`;
 
 async function freePorts(count: number) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
