@@ -224,6 +224,12 @@ fn incomplete_setup_of_agents_is_refused() {
         (with_agent(&json!({"path": ["src"]})), "path"),
         (with_agent(&json!({"namespaces": ["shop-*"]})), "namespaces"),
         (with_agent(&json!({"tokens": 5000})), "tokens"),
+        (with_agent(&json!({"paths": ["src/**"]})), "paths"),
+        (with_agent(&json!({"paths": ["../src"]})), "paths"),
+        (
+            with_agent(&json!({"resources": {"limits": {"memory": "2GB"}}})),
+            "memory",
+        ),
         (with_agent(&json!({"scheduling": {"hostNetwork": true}})), "hostNetwork"),
     ] {
         let error = render("opsdeck", "ops", &values(&changes)).expect_err(message);
