@@ -46,6 +46,12 @@ impl JobState {
         let end =
             conditions.find(|it| it.status == "True" && ["Complete", "Failed", "FailureTarget"].contains(&&*it.type_));
         let progress = match end {
+            None if statuses.is_empty() && is_refused(job) => Progress::Running {
+                obstacle: Some(format!(
+                    "FailedCreate, see kubectl describe job {name} --namespace {}",
+                    job.metadata.namespace.as_deref().unwrap_or_default()
+                )),
+            },
             None => Progress::Running {
                 obstacle: statuses.iter().find_map(|status| obstacle(status)),
             },
@@ -71,6 +77,15 @@ impl JobState {
     pub fn is_running(&self) -> bool {
         matches!(self.progress, Progress::Running { .. })
     }
+}
+
+/// Recognizes a Job whose pod a quota or an admission policy has refused. The Job controller
+/// reports its start together with the pod that it has created.
+fn is_refused(job: &Job) -> bool {
+    job.status.as_ref().is_some_and(|status| {
+        let pods = [status.active, status.failed, status.succeeded, status.terminating];
+        status.start_time.is_some() && pods.iter().all(|count| count.unwrap_or(0) == 0)
+    })
 }
 
 fn label<'a>(metadata: &'a ObjectMeta, key: &str) -> &'a str {

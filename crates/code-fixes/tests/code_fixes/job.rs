@@ -163,6 +163,23 @@ fn waiting_pod_names_its_obstacle() {
 }
 
 #[test]
+fn refused_pod_is_an_obstacle() {
+    let start = "2026-01-01T12:00:00Z";
+    for (status, is_refused) in [
+        (json!({}), false),
+        (json!({"startTime": start, "active": 1}), false),
+        (json!({"startTime": start}), true),
+    ] {
+        let mut job = manifest(agent_of("shop"));
+        job["status"] = status;
+        let progress = JobState::of(&serde_json::from_value(job).unwrap(), &[]).progress;
+        let has_obstacle =
+            matches!(progress, Progress::Running { obstacle: Some(why) } if why.contains("describe job"));
+        assert_eq!(has_obstacle, is_refused);
+    }
+}
+
+#[test]
 fn ended_job_names_its_reason() {
     let exited = |name, reason| with_container(name, json!({"terminated": {"exitCode": 2, "reason": reason}}));
     for (status, expected) in [
