@@ -27,8 +27,8 @@ pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
     let permissions = match role {
         _ if is_limited && limit(Role::Viewer).is_some() => tr("Other namespaces are not shown."),
         _ if is_limited => tr("Can read everything. Other rights depend on the namespace."),
-        Some(Role::Viewer) => tr("Can read everything."),
-        Some(Role::Commenter) => tr("Can read everything, and comment on incidents."),
+        Some(Role::Viewer) => tr("Can read everything except source code."),
+        Some(Role::Commenter) => tr("Can read everything except source code, and comment on incidents."),
         Some(Role::Agent) => tr("Can read everything, and propose fixes through the API."),
         Some(Role::Operator) => tr("Can read everything, handle incidents and decide on approvals."),
         Some(Role::Admin) => tr("Can do everything."),

@@ -11,8 +11,8 @@ use std::net::SocketAddr;
 #[derive(Debug, Args)]
 pub struct CodeFixArgs {
     /// Coding agents that operators may run, as JSON with `namespace`, `image`, `service` and
-    /// `agents`. The model reads the whole repository. Needs --git-secrets and --model-url
-    /// [default: none].
+    /// `agents`. The model reads the whole repository. Needs a cluster, --git-secrets and
+    /// --model-url [default: none].
     #[arg(long, env = "OPSDECK_CODE_FIXES", value_name = "JSON")]
     pub code_fixes: Option<String>,
     /// Address for the pods of coding agents. Only used with --code-fixes.

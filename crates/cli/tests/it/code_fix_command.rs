@@ -75,6 +75,8 @@ async fn viewer_reads_state_without_code() {
     }
     let [_, error] = run(&server, VIEWER_KEY, "code-fix basket --discard", 2);
     assert!(error.contains("no diff for you"), "{error}");
+    let [_, error] = run(&server, VIEWER_KEY, "code-fix basket --discard --yes --hash 00", 2);
+    assert!(error.contains("needs the operator role"), "{error}");
 }
 
 #[tokio::test]

@@ -107,7 +107,12 @@ pub(super) fn of_incident(request: &ApiRequest, name: &str) -> Result<Topic<Issu
 
 pub(super) fn of_follow_up(request: &ApiRequest, name: &str) -> Result<Topic<PostMortem>, Error> {
     let postmortem = request.find_for_write::<PostMortem>(name)?;
-    let id = request.params.get("followUp").unwrap_or_default().to_owned();
+    let Some(id) = request.params.get("followUp").map(str::to_owned) else {
+        return Err(Error::invalid(
+            "followUp",
+            opsdeck_api::phrase!("{} is required", "followUp"),
+        ));
+    };
     tracker::find(&*postmortem, &id)?;
     let (incident, resource) = (postmortem.spec.issue_ref.name.clone(), postmortem.spec.resource.clone());
     Ok(topic(request, postmortem, id, &incident, &resource))

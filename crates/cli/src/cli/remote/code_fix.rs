@@ -184,6 +184,10 @@ impl Runs<'_> {
             return Ok((runs.find(|run| run.number == number)).ok_or(format!("{incident} has no run {number}"))?);
         }
         if args.hash.is_some() {
+            // The server leaves out the diff and its hash for other roles.
+            if (runs.clone()).any(|run| run.state == CodeFixState::Ready && run.hash.is_none()) {
+                return Err(format!("deciding on the diff of {incident} needs the operator role").into());
+            }
             let run = runs.find(|run| run.hash == args.hash);
             return Ok(run.ok_or(format!("{incident} has no diff with this hash. Read the diff again"))?);
         }
