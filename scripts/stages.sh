@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # test.sh sets $arguments, $log and $stage.
 # Sourced by test.sh: the stages. Each is a function, and has an entry in `tools_of`.
 
-DOCS='CONTRIBUTING.md README.md conformance/README.md deploy/chart/README.md developers/ docs/ samples/README.md'
+DOCS='CHANGELOG.md CONTRIBUTING.md README.md conformance/README.md deploy/chart/README.md developers/ docs/ samples/README.md'
 
 # tools_of STAGE: prints the groups of tools.sh that a stage needs. Fails for an unknown stage.
 tools_of() {

@@ -43,7 +43,7 @@ fn check_snapshot(path: &Path, current: &Entries, update: bool) -> Result<(), St
     }
     if !removed.is_empty() {
         Err(format!(
-            "Entries of {file} are gone. Restore them, or delete their lines and add an upgrade step:\n{removed}"
+            "Entries of {file} are gone. Restore them, or delete their lines and add a step to CHANGELOG.md:\n{removed}"
         ))
     } else if !added.is_empty() && !update {
         Err(format!("{file} lacks new entries. Run `make generate`:\n{added}"))
@@ -183,7 +183,7 @@ fn update_adds_but_never_removes() {
     assert!(error.ends_with("Run `make generate`:\n--new\n"), "{error}");
     for update in [false, true] {
         let error = check(&["--kept", "--new"], update).unwrap_err();
-        assert!(error.ends_with("add an upgrade step:\n--old\n"), "{error}");
+        assert!(error.ends_with("add a step to CHANGELOG.md:\n--old\n"), "{error}");
     }
     assert_eq!(fs::read_to_string(file.path()).unwrap(), "--kept\n--new\n--old\n");
 }

@@ -25,7 +25,7 @@ fn text_files() -> Vec<(PathBuf, String)> {
         .map(repository_path);
     let files = folders.flat_map(|folder| files_below(&folder));
     files
-        .chain(["README.md", "CONTRIBUTING.md"].map(repository_path))
+        .chain(["README.md", "CHANGELOG.md", "CONTRIBUTING.md"].map(repository_path))
         .filter_map(|path| fs::read_to_string(&path).ok().map(|text| (path, text)))
         .collect()
 }
