@@ -1,4 +1,4 @@
-# The formats of log lines. CONTRIBUTING.md describes the keys under "Add a log format".
+# The formats of log lines. developers/recipes.md#add-a-log-format describes the keys.
 
 # 9 is a digit, a is a letter, and _ is a digit or a space. Each shape ends with the time of day.
 # A fraction and a zone can follow.

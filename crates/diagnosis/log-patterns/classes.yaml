@@ -1,6 +1,6 @@
 # Classes of error that many programs, controllers and operators share. They give the next step for
 # a line of a log, a condition or an event. The first match wins, so the vaguest class is last.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: quota-exceeded
   any:

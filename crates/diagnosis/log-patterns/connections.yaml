@@ -1,6 +1,6 @@
 # The ways in which a connection fails. Rules ask `built_in::connection_fault`, and keep no words of
 # their own. The advice applies if the objects behind the address tell nothing.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: database-port-unreachable
   anyConnectionError: true

@@ -1,5 +1,5 @@
 # Databases, caches and brokers.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: database-admits-no-client
   any: ["no pg_hba.conf entry", "pg_hba.conf rejects"]

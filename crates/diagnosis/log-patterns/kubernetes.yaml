@@ -1,5 +1,5 @@
 # The API server, nodes and add-ons.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: kind-not-installed
   any: ["no matches for kind", "if kind is a crd, it should be installed"]

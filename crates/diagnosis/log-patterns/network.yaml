@@ -1,5 +1,5 @@
 # Host names, ports, proxies and connections.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: lookup-unanswered
   any:

@@ -1,5 +1,5 @@
 # Memory, files, permissions, programs and their settings.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: disk-full
   any: ["no space left on device", "disk quota exceeded"]

@@ -1,5 +1,5 @@
 # Certificates, credentials and rights.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: certificate-expired
   any:

@@ -1,5 +1,5 @@
 # Errors whose reason is in stored state: migrations, locks and data files.
-# CONTRIBUTING.md describes the keys under "Add a log pattern".
+# developers/recipes.md#add-a-log-pattern describes the keys.
 
 - id: migration-failed
   any:

@@ -1,4 +1,5 @@
-//! One entry of a file of log or message patterns. CONTRIBUTING.md describes the keys.
+//! One entry of a file of log or message patterns.
+//! `developers/recipes.md#add-a-log-pattern` describes the keys.
 
 use serde::Deserialize;
 
