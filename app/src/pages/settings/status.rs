@@ -253,7 +253,7 @@ fn agents() -> Status {
 fn instances(report: &ControllerReport) -> Status {
     let session = expect_context::<PageContext>().session;
     let are_listed = session.is_ok_and(|user| user.server.kinds_in_use.iter().any(|kind| kind == "Instance"));
-    // The navigation has them under "In use", which "Off" would contradict.
+    // The navigation lists the Instances, which "Off" would contradict.
     let idle = if are_listed { Level::Absent } else { Level::Off };
     let mut all = report.controllers.iter();
     match all.find(|it| it.name == runner::CONTROLLER && !it.namespaces.is_empty()) {
