@@ -55,7 +55,7 @@ fn resolves(target: &str, folder: &Path, file: &Path) -> bool {
 fn links_and_paths_resolve() {
     let link = Regex::new(r"\]\(([^):\s]+)\)").unwrap();
     let source_path = Regex::new(&format!(r"`((?:{})/[\w./-]+)`", SOURCE_FOLDERS.join("|"))).unwrap();
-    let manual_page = Regex::new(r"\b((?:docs|developers)/[a-z/-]+\.md(?:#[a-z-]+)?)").unwrap();
+    let manual_page = Regex::new(r"\b((?:docs|developers)/[a-z/-]+\.md(?:#[a-z0-9-]+)?)").unwrap();
     let root = repository_path("");
     let mut broken = Vec::new();
     for (file, text) in text_files() {
