@@ -7,8 +7,14 @@ source "$(dirname "$0")/env.sh"
 
 [ -n "${NODE_CGROUP:-}" ] || die "no node is running: use scripts/node.sh"
 folder=$1 archive=$1.archive images=()
-{ ldd "$2" 2>/dev/null || true; } | sed -n 's|^[^/]*\(/[^ ]*\).*|\1|p' |
-  xargs --no-run-if-empty cp --parents --dereference --target-directory "$folder"
+# The image has no ld.so.cache, so its loader finds libraries only in the default directories.
+{ ldd "$2" 2>/dev/null || true; } | while read -r name arrow path _; do
+  if [ "$arrow" = '=>' ]; then
+    install -D "$path" "$folder/usr/lib/$name"
+  elif [[ $name = /* ]]; then
+    install -D "$name" "$folder$name"
+  fi
+done
 mkdir "$archive"
 tar --create --mode a+rX --file "$archive/layer.tar" --directory "$folder" .
 architecture=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
