@@ -13,8 +13,8 @@ const CALM: [&str; 4] = [
 fn api(origin: Origin) -> MockApi {
     let server = ServerInfo {
         origin,
-        context: Some("prod".into()).filter(|_| origin == Origin::Cluster),
-        recording: Some("bundle.zip".into()).filter(|_| origin == Origin::Recording),
+        context: (origin == Origin::Cluster).then(|| "prod".into()),
+        recording: (origin == Origin::Recording).then(|| "bundle.zip".into()),
         ..ServerInfo::default()
     };
     MockApi::with_server(server).with("/incidents", &list::<Value>("IncidentList", 0, Vec::new()))

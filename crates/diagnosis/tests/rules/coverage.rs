@@ -172,7 +172,7 @@ impl Pod {
             ),
             State::Failed(reason) => json!({"phase": "Failed", "reason": reason, "message": self.message}),
         };
-        let node = Some(self.node).filter(|_| !matches!(self.state, State::Unscheduled | State::Gated));
+        let node = (!matches!(self.state, State::Unscheduled | State::Gated)).then_some(self.node);
         let deleted = matches!(self.state, State::Terminating).then_some(since);
         json!({
             "metadata": {

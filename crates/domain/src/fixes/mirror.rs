@@ -43,7 +43,9 @@ pub fn audit_events(plan: &Plan) -> Vec<Change> {
         }
         let mut details = step.details.clone();
         details.insert("plan".into(), plan.object.name().to_owned());
-        details.extend(Some(("message".into(), step.text.clone())).filter(|_| !step.text.is_empty()));
+        if !step.text.is_empty() {
+            details.insert("message".into(), step.text.clone());
+        }
         let slots = details.values().map(|text| phrases.get(text)).collect();
         let entry = Entry {
             event_type: event_type(step.kind),

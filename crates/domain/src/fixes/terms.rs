@@ -128,7 +128,7 @@ impl Incident<'_> {
             "Pod" | "Job" if !is_other_job(object, fix) => target,
             _ => of_object(object),
         };
-        let problem = Some(of_resource(&record.incident.problem)).filter(|_| target.1 == self.namespace);
+        let problem = (target.1 == self.namespace).then(|| of_resource(&record.incident.problem));
         let changed = fix.operations.iter().map(|operation| subject(&operation.object));
         let subjects: BTreeSet<_> = changed.chain([target]).chain(problem).collect();
         let named = original.proposal.actions.iter().flat_map(|action| {

@@ -348,7 +348,8 @@ impl Feed {
     }
 
     fn add_file(&mut self, path: &str) {
-        self.own.insert(path.to_owned(), vec![0..=usize::MAX]);
+        const WHOLE_FILE: RangeInclusive<usize> = 0..=usize::MAX;
+        self.own.insert(path.to_owned(), Vec::from([WHOLE_FILE]));
     }
 
     /// Adds the lines of a spot, and those of the keys above it.

@@ -29,7 +29,7 @@ fn child() {
             let (source, round) = (&source, &round);
             scope.spawn(move || {
                 let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-                for turn in 0.. {
+                for turn in 0..u32::MAX {
                     let name = format!("{round}-{writer}-{}", turn / 3);
                     let change = Change {
                         address: address(Kind::Issue, &name),

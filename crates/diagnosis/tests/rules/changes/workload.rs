@@ -167,7 +167,7 @@ impl Workload {
             "metadata": {"name": "web", "namespace": "shop", "managedFields": self.managers},
             "spec": {"selector": {}, "template": self.template()},
         });
-        let workload = Some(workload).filter(|_| self.kind != "Rollout");
+        let workload = (self.kind != "Rollout").then_some(workload);
         revisions.chain(workload).chain(self.pods.clone()).collect()
     }
 
