@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# docker build --tag opsdeck:0.3.0 .
+# docker build --tag opsdeck:0.4.0 .
 # Versions: Rust in rust-toolchain.toml, tools in scripts/env.sh, crates in Cargo.lock.
 
 FROM node:26-trixie-slim AS build
