@@ -36,7 +36,7 @@ class Timing:
 def with_incidents(binary: str, incidents: int) -> Iterator[str]:
     with socket.create_server(("127.0.0.1", 0)) as free:
         address = f"127.0.0.1:{free.getsockname()[1]}"
-    flags = ["--samples=own", "--no-simulation", f"--objects={incidents}", f"--listen={address}", *NO_RATE_LIMIT]
+    flags = ["--samples=all", "--no-simulation", f"--objects={incidents}", f"--listen={address}", *NO_RATE_LIMIT]
     variables = {"RUST_LOG": "error", **ALLOCATOR}
     with subprocess.Popen([binary, "preview", *flags], env=variables, stdout=subprocess.DEVNULL) as process:
         try:

@@ -21,6 +21,9 @@ OBJECT = "/:namespace/:name"
 PARAMETERS = {"q": ["orders", "no-such-word"], "sort": ["name"], "namespace": ["shop"], "days": ["90"]}
 # The links of a page to itself are followed once for each parameter, and for each value of these.
 DISTINCT_VALUES = {"sort", "tab", "days"}
+# The lists of the API whose pages have another path.
+COLLECTIONS = {"/insights": "/aiinsights", "/policies": "/policies/notification"}
+PREFERENCES = {"lang", "theme"}
 COMMAND_GROUP = "Be on call, through a server"
 
 
@@ -112,6 +115,8 @@ class Server:
             for link in map(urlsplit, self.links(start)):
                 if link.path in ("", urlsplit(start).path):
                     for name, value in parse_qsl(link.query):
+                        if name in PREFERENCES:
+                            continue
                         label = f"{name}={value.removeprefix('-')}" if name in DISTINCT_VALUES else name
                         variants.setdefault(f"page {route}?{label}", f"{urlsplit(start).path}?{link.query}")
             yield from variants.items()
@@ -119,11 +124,11 @@ class Server:
 
     def page_of(self, route: str) -> str:
         if route == "/nodes/:name":
-            return f"/nodes/{self.first('/nodes').get('name', 'missing')}"
+            return next((link for link in self.links("/") if link.startswith("/nodes/")), route)
         collection, has_object, rest = route.partition(OBJECT)
         if not has_object:
             return route
-        item = self.first(collection)
+        item = self.first(COLLECTIONS.get(collection, collection))
         return f"{collection}/{item.get('namespace', 'missing')}/{item.get('name', 'missing')}{rest}"
 
     def commands(self) -> Iterator[tuple[str, Target]]:
