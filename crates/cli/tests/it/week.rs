@@ -249,6 +249,25 @@ async fn follow_up_stays_listed_until_done() {
 }
 
 #[tokio::test]
+async fn unlisted_follow_ups_are_counted() {
+    let numbered = |number: u32| {
+        let mut object = postmortem();
+        object["metadata"]["name"] = format!("pm-{number:02}").into();
+        object
+    };
+    let app = TestApp::with_objects((0..30).map(numbered).collect()).await;
+    let dated = json!({"text": "Bound it", "due": "2020-01-31"}).to_string();
+    let added = app
+        .post("/postmortems/pm-29/follow-ups?namespace=shop", OPERATOR, &dated)
+        .await;
+    assert_eq!(added.status, 200);
+    let review = app.get("/api/v1/analytics/review").key(VIEWER).expect_ok().await.json()["spec"].take();
+    assert_eq!(review["openFollowUpCount"], 31);
+    assert_eq!(review["openFollowUps"].as_array().unwrap().len(), 20);
+    assert_eq!(review["openFollowUps"][0]["followUp"]["text"], "Bound it");
+}
+
+#[tokio::test]
 async fn slack_gets_review_with_follow_ups() {
     let slack = Receiver::start(Vendor::SlackWebhook);
     let mut directory = directory(Some(&slack.url()));

@@ -66,7 +66,8 @@ pub fn review(
         now.timestamp(),
     );
     issues.retain(|it| scope.has_owner(wanted, it));
-    let follow_ups = open_follow_ups(scope.in_namespaces(objects.postmortems), &issues, wanted, now);
+    let postmortems = scope.in_namespaces(objects.postmortems);
+    let (open_follow_ups, open_follow_up_count) = open_follow_ups(postmortems, &issues, wanted, MAX_ITEMS, now);
     retain_since(&mut issues, periods[periods.len() - 1].start);
     let findings = objects
         .cipher
@@ -98,8 +99,8 @@ pub fn review(
         pages_by_hour,
         repeated_causes: repeated_causes(&issues, &periods),
         noisiest: noisiest(counted(&issues, &periods[0]), &recent, now),
-        open_follow_up_count: follow_ups.len(),
-        open_follow_ups: follow_ups.into_iter().take(MAX_ITEMS).collect(),
+        open_follow_up_count,
+        open_follow_ups,
         long_silences: objects
             .silences
             .into_iter()

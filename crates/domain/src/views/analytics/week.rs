@@ -23,8 +23,9 @@ use opsdeck_api::{
 use opsdeck_diagnosis::Cause;
 use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
 use std::{
+    cell::LazyCell,
     cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, HashSet},
     ops::Range,
 };
 
@@ -44,8 +45,7 @@ pub fn week<'a>(
     now: &Zoned,
 ) -> WeekReview {
     let mut issues = Vec::from_iter(scope.in_namespaces(issues).filter(|it| owners::selects(owners, it)));
-    let mut open_follow_ups = open_follow_ups(scope.in_namespaces(postmortems), &issues, owners, now);
-    open_follow_ups.truncate(MAX_FOLLOW_UPS);
+    let (open_follow_ups, _) = open_follow_ups(scope.in_namespaces(postmortems), &issues, owners, MAX_FOLLOW_UPS, now);
     let start = later(now.timestamp(), -WEEK);
     let weeks = [start..Timestamp::MAX, later(start, -WEEK)..start];
     retain_since(&mut issues, weeks[1].start);
@@ -139,8 +139,8 @@ pub(super) fn repeated_causes(issues: &[&Issue], periods: &[Range<Timestamp>]) -
                 continue;
             }
             count.incidents += 1;
-            let has_name = !origin::problem(issue).has_parts();
-            if has_name && count.names.len() < MAX_NAMES && !count.names.contains(&issue.spec.resource.name) {
+            let has_room = count.names.len() < MAX_NAMES && !count.names.contains(&issue.spec.resource.name);
+            if has_room && !origin::problem(issue).has_parts() {
                 count.names.push(issue.spec.resource.name.clone());
             }
         }
@@ -181,17 +181,25 @@ fn causes_by_object(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<Rep
     causes.take(MAX_CAUSES_BY_OBJECT).collect()
 }
 
-/// `issues` are those of the owners.
+/// Returns the first open follow-ups by date, and the number of all. `issues` are those of the owners.
 pub(super) fn open_follow_ups<'a>(
     postmortems: impl Iterator<Item = &'a PostMortem>,
     issues: &[&Issue],
     owners: &[String],
+    limit: usize,
     now: &Zoned,
-) -> Vec<OpenFollowUp> {
-    let names = BTreeSet::from_iter(issues.iter().map(|it| (it.namespace(), it.name())));
+) -> (Vec<OpenFollowUp>, usize) {
+    let names = LazyCell::new(|| HashSet::<_>::from_iter(issues.iter().map(|it| (it.namespace(), it.name()))));
     let is_owned = |it: &&PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
-    let (mut all, today) = (Vec::new(), now.date().to_string());
+    let (mut all, mut unlisted, today) = (Vec::new(), 0, now.date().to_string());
     for postmortem in postmortems.filter(is_owned) {
+        // Without a date, these would follow all that are listed already.
+        if all.len() >= limit
+            && let Some(count) = follow_ups::count_untouched(postmortem)
+        {
+            unlisted += count;
+            continue;
+        }
         let open = follow_ups::list(postmortem).into_iter().filter(|it| !it.done);
         all.extend(open.map(|follow_up| OpenFollowUp {
             namespace: postmortem.namespace().to_owned(),
@@ -200,8 +208,10 @@ pub(super) fn open_follow_ups<'a>(
             follow_up,
         }));
     }
+    let count = all.len() + unlisted;
     all.sort_by_cached_key(|it| (it.follow_up.due.is_none(), it.follow_up.due.clone()));
-    all
+    all.truncate(limit);
+    (all, count)
 }
 
 /// Returns the labels and lines of a review, without the empty lists.
