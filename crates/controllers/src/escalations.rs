@@ -18,7 +18,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{Address, Issue, Kind};
 use opsdeck_store::{
-    catalog::{Indexed, Snapshot},
+    catalog::{Indexed, Mark, Snapshot},
     fixes::of_incident,
     lock,
     source::SyncState,
@@ -96,7 +96,10 @@ impl Reconciler for Escalations {
             policies: &self.policies(snapshot),
             requests: &of_incident(snapshot, namespace, name),
             plans: &of_incident(snapshot, namespace, name),
-            joined: &responses::joined(issue, &responses::merged_into(issue, snapshot.believed_issues())),
+            joined: &responses::joined(
+                issue,
+                &responses::merged_into(issue, snapshot.believed_issues_with(&[Mark::Merged])),
+            ),
             responsible_since: context.responsible_since(),
             silenced_until: snapshot.silences().until(issue, now),
             now,

@@ -23,9 +23,9 @@ use opsdeck_domain::{
     storage::object,
 };
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_resources::{ApprovalPolicy, ChaosExperiment, Issue, ServiceLevelObjective, Typed as _};
+use opsdeck_resources::{ApprovalPolicy, ChaosExperiment, ServiceLevelObjective, Typed as _};
 use opsdeck_store::{
-    catalog::Snapshot,
+    catalog::{Mark, Snapshot},
     log_rules::RuleStore,
     silences::SilenceStore,
     source::{Source, memory},
@@ -148,8 +148,8 @@ fn namespace_warning(replica: &Replica<'_>) -> Option<Warning> {
              alerts without a namespace. Apply the output of `opsdeck rbac` again."
         )
     } else if replica.stores_in_cluster && !replica.controllers.report().operator_active {
-        let issues = snapshot.objects::<Issue>();
-        let mut ignored = issues.filter(|issue| is_open(issue) && !snapshot.believes(issue));
+        let issues = snapshot.issues_with(&[Mark::Open]);
+        let mut ignored = issues.filter(|issue| !snapshot.believes(issue));
         let newest = ignored.next()?;
         phrase!(
             "Opsdeck ignores open Issues about objects outside their namespace: {} in all, such as {}/{}. They get \
@@ -166,7 +166,7 @@ fn namespace_warning(replica: &Replica<'_>) -> Option<Warning> {
 
 /// Names the open incidents that the cluster has refused to store beside their object.
 pub(crate) fn refusal_warnings(snapshot: &Snapshot) -> impl Iterator<Item = Warning> + use<> {
-    let open = snapshot.believed_issues().filter(|issue| is_open(issue));
+    let open = snapshot.believed_issues_with(&[Mark::Open]);
     let mut displaced = open.filter_map(origin::displaced_from);
     let displaced = displaced.next().map(|namespace| {
         phrase!(
@@ -176,7 +176,7 @@ pub(crate) fn refusal_warnings(snapshot: &Snapshot) -> impl Iterator<Item = Warn
             displaced.count() + 1
         )
     });
-    let mut kept = memory::incidents(snapshot).filter(|issue| is_open(issue));
+    let mut kept = (snapshot.issues_with(&[Mark::Open])).filter(|issue| memory::is_in_memory(&issue.metadata));
     let kept = kept.next().map(|newest| {
         phrase!(
             "The cluster has refused to store open incidents: {} in all, such as {}. They page from memory, and a \
@@ -281,7 +281,7 @@ fn storage_warning(replica: &Replica<'_>) -> Option<Warning> {
 /// Names one open incident for each kind of problem, so that their number cannot fill the page.
 fn record_warnings(replica: &Replica<'_>) -> impl Iterator<Item = Warning> + use<> {
     let (snapshot, signing) = (replica.snapshot, replica.source.signing());
-    let mut open = snapshot.objects::<Issue>().filter(|issue| is_open(issue));
+    let mut open = snapshot.issues_with(&[Mark::Open]);
     let unreadable = open.find_map(|issue| {
         let error = records::unreadable(issue, snapshot.insight_of(issue))?;
         let address = issue.address();

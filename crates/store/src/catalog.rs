@@ -24,10 +24,10 @@ mod writer;
 
 pub use context::Context;
 pub use feed::{RowChange, Since};
-pub use row::{Projection, Row, RowKey};
+pub use row::{Mark, Projection, Row, RowKey};
 pub use select::{Page, Selection};
 pub use snapshot::Snapshot;
-pub use sort::{MAX_SORT_FIELDS, Sort, SortError, SortField};
+pub use sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortSource};
 pub use table::Table;
 pub use tables::{Indexed, Project, Tables};
 

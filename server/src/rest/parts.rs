@@ -18,7 +18,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{AuditEvent, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
-    catalog::{Indexed, Row, Selection, Snapshot},
+    catalog::{Indexed, Mark, Row, Selection, Snapshot},
     history::shared_incidents,
     json,
 };
@@ -39,7 +39,7 @@ impl ApiRequest {
         let former = shared_incidents(&all, root)
             .into_iter()
             .find(|issue| issue.namespace() == namespace);
-        let wider = former.and_then(|former| responses::root_of(former, all.believed_issues()));
+        let wider = former.and_then(|former| responses::root_of(former, all.believed_issues_with(&[Mark::Open])));
         let mut issues = shared_incidents(snapshot, wider.map_or(root, uid)).into_iter();
         issues.find(|issue| !is_share(issue.name()) || issue.namespace() == namespace)
     }

@@ -19,7 +19,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{AIInsight, Address, ApprovalRequest, AuditEvent, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
-    catalog::{Indexed, Row, RowKey, Selection, Snapshot},
+    catalog::{Indexed, Row, RowKey, Selection, Snapshot, SortSource},
     json,
 };
 use serde_json::Value;
@@ -39,7 +39,12 @@ impl ApiRequest {
         if fields.is_empty() {
             return Ok(table.all(selection)?);
         }
-        Ok(table.all_sorted_as(selection, &|row| self.with_shown_values(K::KIND, &fields, &render(row)))?)
+        let source = SortSource {
+            item: render,
+            complete: &|item| self.with_shown_values(K::KIND, &fields, &item),
+            language: &format!("{:?}", self.language()),
+        };
+        Ok(table.all_sorted_as(selection, &source)?)
     }
 
     /// Returns the item by which a row is sorted. Translating an item takes 15 times as long as
@@ -164,6 +169,9 @@ impl ApiRequest {
 
 /// Returns the search text of an incident, with its title in the language of the page.
 pub(super) fn searched_text(row: &Row<Issue>, language: Language) -> Cow<'_, str> {
+    if language == Language::English {
+        return row.text().into();
+    }
     match cause_in_title(&row.object).and_then(|cause| searched_translation(cause, language)) {
         Some(translation) => format!("{}{translation}\n", row.text()).into(),
         None => row.text().into(),

@@ -40,7 +40,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Invalid, Issue, RemediationPlan, Runbook, Typed as _, moment};
 use opsdeck_store::{
-    catalog::{Catalog, Snapshot},
+    catalog::{Catalog, Mark, Snapshot},
     fixes::{FixStore, of_incident},
     source::WriteError,
     writer::{ConflictRetries, Writer},
@@ -109,7 +109,7 @@ impl Workflow<'_> {
         let runbooks = &Vec::from_iter(unrestricted.objects::<Runbook>());
         let incident = Incident { runbooks, ..incident };
         let mut ordered: Vec<_> = incident.plans().rev().collect();
-        let merged = responses::merged_into(issue, snapshot.believed_issues());
+        let merged = responses::merged_into(issue, snapshot.believed_issues_with(&[Mark::Merged]));
         let is_of_part = |plan: &&Plan| parts::is_listed_by(&plan.record, issue, &merged);
         ordered.extend(plans.iter().rev().filter(is_of_part));
         if is_share(issue.name()) {

@@ -3,7 +3,10 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::retention::Usage;
 use opsdeck_domain::{
-    maintenance::retention::{self, Decision, KINDS, Objects, Periods, usage::estimate},
+    maintenance::retention::{
+        self, Decision, KINDS, Objects, Periods,
+        usage::{SAMPLE_SIZE, estimate},
+    },
     notifications::reminder::{Policies, Scoped},
 };
 use opsdeck_resources::{
@@ -69,7 +72,11 @@ pub fn decide(periods: Periods, snapshot: &Snapshot, now: Timestamp) -> Decision
 /// Returns the usage of each kind whose number grows with time.
 pub fn usage(snapshot: &Snapshot) -> [(Kind, Usage); 7] {
     fn of<K: Indexed + Serialize>(snapshot: &Snapshot) -> (Kind, Usage) {
-        (K::KIND, estimate(snapshot.table::<K>().len(), snapshot.objects::<K>()))
+        let table = snapshot.table::<K>();
+        (
+            K::KIND,
+            estimate(table.len(), table.sample(SAMPLE_SIZE).map(|row| &*row.object)),
+        )
     }
     [
         of::<Issue>(snapshot),

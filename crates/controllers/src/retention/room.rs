@@ -6,11 +6,10 @@ use opsdeck_cluster::journal::Journal;
 use opsdeck_domain::maintenance::retention::{
     Periods,
     forecast::{Fill, Stock, change_room, object_room},
+    usage::SAMPLE_SIZE,
 };
 use opsdeck_resources::{AIInsight, Anomaly, ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan, Typed};
 use opsdeck_store::catalog::{Indexed, Snapshot};
-
-const SAMPLE_SIZE: usize = 32;
 
 /// Returns None without a memory limit. The result is about all namespaces.
 pub fn of_objects(snapshot: &Snapshot, periods: Periods, now: Timestamp) -> Option<Room> {
@@ -52,8 +51,7 @@ pub fn of_journal(journal: &Journal, now: Timestamp) -> Option<Room> {
 }
 
 fn stock<K: Indexed>(snapshot: &Snapshot, kept_for: Option<SignedDuration>) -> Stock {
-    let table = snapshot.table::<K>();
-    let sample = table.iter().step_by(table.len().div_ceil(SAMPLE_SIZE).max(1));
+    let sample = snapshot.table::<K>().sample(SAMPLE_SIZE);
     let sizes = Vec::from_iter(sample.map(|row| snapshot.memory_of(&K::into_object(row.object.clone()))));
     let bytes = (sizes.iter().sum::<usize>() / sizes.len().max(1)) as u64;
     let times = snapshot.objects::<K>().filter_map(Typed::created);

@@ -47,8 +47,8 @@ impl SearchQuery {
     /// Ranks an object by its searchable text: lower case, with the name on the first line and the
     /// namespace on the second. A line such as `deployment/checkout` names a subject of the object.
     pub fn rank(&self, text: &str) -> Option<Rank> {
-        let all = || self.words.iter().all(|word| text.contains(word.as_str()));
-        let by_words = rank_name(text, &self.text).or_else(|| all().then_some(Rank::AllWords));
+        let has_all = self.words.iter().all(|word| text.contains(word.as_str()));
+        let by_words = has_all.then(|| rank_name(text, &self.text).unwrap_or(Rank::AllWords));
         by_words.into_iter().chain(self.rank_path(text)).min()
     }
 

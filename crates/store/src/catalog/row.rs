@@ -1,6 +1,6 @@
 //! A row: an object with the values that are computed from it.
 
-use super::{index::FilterValue, table::VISIBILITY};
+use super::{index::FilterValue, sort::LastSort, table::VISIBILITY};
 use crate::json;
 use bytes::Bytes;
 use jiff::Timestamp;
@@ -30,6 +30,7 @@ pub struct Row<K> {
     pub(super) text: Box<str>,
     pub(super) filter_values: Box<[FilterValue]>,
     pub(super) next_change: Option<Timestamp>,
+    pub(super) last_sort: LastSort,
     /// The row for callers that are limited to namespaces, if it differs.
     redacted: Option<Arc<Self>>,
     /// The stored object, if this is a redacted row.
@@ -42,10 +43,29 @@ pub struct Projection {
     pub(super) item: Bytes,
     pub(super) text: Box<str>,
     pub(super) filter_values: Vec<(&'static str, Cow<'static, str>)>,
+    pub(super) marks: Vec<Mark>,
     pub(super) urgency: u8,
     pub(super) visibility: Visibility,
     /// Times at which the row changes without a write.
     change_times: Vec<Timestamp>,
+}
+
+/// Selects rows like a filter that the API does not offer. Most requests need only the few
+/// incidents with a mark, whatever the length of the history.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Mark {
+    Open,
+    /// The incident has been merged into another one, which can have ended since.
+    Merged,
+}
+
+impl Mark {
+    pub(super) fn as_str(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Merged => "merged",
+        }
+    }
 }
 
 // === impl RowKey ===
@@ -77,6 +97,7 @@ impl<K> Row<K> {
             text: Box::default(),
             filter_values: Box::default(),
             next_change: None,
+            last_sort: LastSort::default(),
             redacted: None,
             stored: None,
         }
@@ -118,6 +139,7 @@ impl<K> Row<K> {
                 item: projection.item,
                 filter_values: self.filter_values.clone(),
                 next_change: self.next_change,
+                last_sort: LastSort::default(),
                 redacted: None,
                 stored: Some(self.object.clone()),
             })
@@ -177,6 +199,14 @@ impl Projection {
     #[must_use]
     pub fn flag(self, name: &'static str, value: bool) -> Self {
         self.filter_value(name, if value { "true" } else { "false" })
+    }
+
+    #[must_use]
+    pub fn mark(mut self, mark: Mark, applies: bool) -> Self {
+        if applies {
+            self.marks.push(mark);
+        }
+        self
     }
 
     /// Adds text for the search, besides namespace and name. Credentials are masked, so that they

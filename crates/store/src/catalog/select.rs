@@ -1,11 +1,10 @@
 //! Queries: filters, search, period, sorting and paging.
 
 use super::{
-    row::{Row, RowKey},
-    sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortKey},
-    table::{ObjectId, Table, URGENCY},
+    row::{Mark, Row, RowKey},
+    sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortKey, SortKeys, SortSource},
+    table::{MARKS, ObjectId, Table, URGENCY},
 };
-use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::kinds::COMMON_SORT_FIELDS;
 use opsdeck_domain::views::search::MAX_WORDS;
@@ -131,16 +130,16 @@ impl<K: Typed> Table<K> {
         Ok(self.page(selection, 1, usize::MAX)?.rows)
     }
 
-    /// Like [`Self::all`], but reads the sort fields from the JSON that `item` returns for a row.
+    /// Like [`Self::all`], but reads the sort fields from the JSON of `source`.
     pub fn all_sorted_as(
         &self,
         selection: &Selection,
-        item: &dyn Fn(&Row<K>) -> Bytes,
+        source: &SortSource<'_, K>,
     ) -> Result<Vec<Arc<Row<K>>>, SortError> {
         let Sort::Fields(fields) = &selection.sort else {
             return self.all(selection);
         };
-        let slots = self.sort(&self.slots(selection), fields, item)?;
+        let slots = self.sort(&self.slots(selection), fields, source, usize::MAX)?;
         Ok(self.order.rows(slots.into_iter()).cloned().collect())
     }
 
@@ -148,6 +147,13 @@ impl<K: Typed> Table<K> {
     pub fn matching<'a>(&'a self, selection: &Selection) -> impl Iterator<Item = &'a Arc<Row<K>>> + use<'a, K> {
         let slots = self.slots(selection).into_owned();
         self.order.rows(slots.into_iter())
+    }
+
+    /// Returns the rows with any of the marks, in the order of the table.
+    pub fn marked<'a>(&'a self, marks: &[Mark]) -> impl Iterator<Item = &'a Arc<Row<K>>> + use<'a, K> {
+        let sets = marks.iter().filter_map(|mark| self.index.get(MARKS, mark.as_str()));
+        self.order
+            .rows(sets.fold(RoaringBitmap::new(), |all, set| all | set).into_iter())
     }
 
     pub fn count(&self, selection: &Selection) -> usize {
@@ -236,17 +242,24 @@ impl<K: Typed> Table<K> {
                 Ok(found)
             }
             Sort::Fields(fields) => {
-                let sorted = self.sort(slots, fields, &|row| row.item.clone())?;
-                Ok(sorted.into_iter().skip(skip).take(size).collect())
+                let source = SortSource {
+                    item: &|row: &Row<K>| row.item.clone(),
+                    complete: &|item| item,
+                    language: "",
+                };
+                let sorted = self.sort(slots, fields, &source, skip.saturating_add(size))?;
+                Ok(sorted.into_iter().skip(skip).collect())
             }
         }
     }
 
+    /// Returns the first `limit` slots in the order of the fields.
     fn sort(
         &self,
         slots: &RoaringBitmap,
         fields: &[SortField],
-        item: &dyn Fn(&Row<K>) -> Bytes,
+        source: &SortSource<'_, K>,
+        limit: usize,
     ) -> Result<Vec<u32>, SortError> {
         let sort_fields = K::KIND.info().map_or(&[][..], |info| info.sort_fields);
         let allowed = [COMMON_SORT_FIELDS, sort_fields].concat();
@@ -258,7 +271,20 @@ impl<K: Typed> Table<K> {
             return Err(SortError::UnknownField { field, allowed });
         }
         let rows = slots.iter().zip(self.order.rows(slots.iter()));
-        Ok(sorted_slots(&mut rows.map(|(slot, row)| (slot, item(row))), fields))
+        let names = fields.iter().map(|field| field.name.as_str()).chain([source.language]);
+        let names = Arc::from(Vec::from_iter(names).join(","));
+        let keys_of = |row: &Row<K>| {
+            let item = (source.item)(row);
+            let is_own = item.as_ptr_range() == row.item.as_ptr_range();
+            let read = || SortKeys::from(SortKey::read(&(source.complete)(item), fields));
+            if is_own {
+                row.last_sort.get_or_read(&names, read)
+            } else {
+                read()
+            }
+        };
+        let keyed = rows.map(|(slot, row)| (keys_of(row), slot));
+        Ok(sorted_slots(keyed.collect(), fields, limit))
     }
 }
 
@@ -270,9 +296,13 @@ fn intersection(mut sets: Vec<Cow<'_, RoaringBitmap>>) -> Option<Cow<'_, Roaring
     sets.into_iter().reduce(|a, b| Cow::Owned(a.as_ref() & b.as_ref()))
 }
 
-fn sorted_slots(items: &mut dyn Iterator<Item = (u32, Bytes)>, fields: &[SortField]) -> Vec<u32> {
-    let mut rows: Vec<_> = items.map(|(slot, item)| (SortKey::read(&item, fields), slot)).collect();
-    rows.sort_by(|(a, _), (b, _)| SortKey::compare(a, b, fields));
+fn sorted_slots(mut rows: Vec<(SortKeys, u32)>, fields: &[SortField], limit: usize) -> Vec<u32> {
+    let compare = |a: &(SortKeys, u32), b: &(SortKeys, u32)| SortKey::compare(&a.0, &b.0, fields).then(a.1.cmp(&b.1));
+    if limit < rows.len() {
+        rows.select_nth_unstable_by(limit, compare);
+        rows.truncate(limit);
+    }
+    rows.sort_by(compare);
     rows.into_iter().map(|(_, slot)| slot).collect()
 }
 

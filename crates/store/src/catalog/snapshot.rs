@@ -1,6 +1,6 @@
 //! The state of the catalog at one revision, as a whole or for some namespaces.
 
-use super::{Context, Indexed, Table, Tables, address};
+use super::{Context, Indexed, Mark, Table, Tables, address};
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, member::is_share};
@@ -83,6 +83,16 @@ impl Snapshot {
     /// Returns the Issues that have a say about their resource, newest first.
     pub fn believed_issues(&self) -> impl Iterator<Item = &Issue> {
         self.objects::<Issue>().filter(|issue| self.believes(issue))
+    }
+
+    /// Returns the Issues with any of the marks, newest first.
+    pub fn issues_with(&self, marks: &[Mark]) -> impl Iterator<Item = &Issue> + use<'_> {
+        self.table::<Issue>().marked(marks).map(|row| &*row.object)
+    }
+
+    /// Like [`Self::believed_issues`], for those with any of the marks.
+    pub fn believed_issues_with(&self, marks: &[Mark]) -> impl Iterator<Item = &Issue> + use<'_> {
+        self.issues_with(marks).filter(|issue| self.believes(issue))
     }
 
     /// Returns the same state for another scope, which can also be wider.

@@ -1,5 +1,8 @@
 //! Sort orders of lists.
 
+use super::Row;
+use crate::lock;
+use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::{Phrased, kinds::SHOWN_PREFIX};
 use opsdeck_resources::moment;
@@ -8,7 +11,11 @@ use serde::{
     de::{IgnoredAny, MapAccess, Visitor},
 };
 use serde_json::Value;
-use std::{cmp::Ordering, fmt};
+use std::{
+    cmp::Ordering,
+    fmt,
+    sync::{Arc, Mutex},
+};
 
 /// Maximum number of fields to sort by. Each of them is read for every row.
 pub const MAX_SORT_FIELDS: usize = 8;
@@ -50,6 +57,45 @@ pub(super) enum SortKey {
     Number(f64),
     Time(Timestamp),
     Text(String),
+}
+
+/// The JSON from which the keys of a row are read.
+#[expect(missing_debug_implementations, reason = "functions")]
+pub struct SortSource<'a, K> {
+    /// Returns the item of a row as the caller gets it, which is mostly the row's own.
+    pub item: &'a dyn Fn(&Row<K>) -> Bytes,
+    /// Adds the members that pages compute. It must depend only on the item and `language`.
+    pub complete: &'a dyn Fn(Bytes) -> Bytes,
+    pub language: &'a str,
+}
+
+/// The keys by which a row's own item was last sorted, with the names of their fields and language.
+/// Reading them takes up to a hundred times as long as sorting. A new item starts without keys.
+#[derive(Debug, Default)]
+pub(super) struct LastSort(Mutex<Option<(Arc<str>, SortKeys)>>);
+
+pub(super) type SortKeys = Arc<[SortKey]>;
+
+// === impl LastSort ===
+
+impl LastSort {
+    pub(super) fn get_or_read(&self, names: &Arc<str>, read: impl FnOnce() -> SortKeys) -> SortKeys {
+        if let Some((known, keys)) = &*lock(&self.0)
+            && known == names
+        {
+            return keys.clone();
+        }
+        let keys = read();
+        *lock(&self.0) = Some((names.clone(), keys.clone()));
+        keys
+    }
+}
+
+/// A row is only cloned to be changed.
+impl Clone for LastSort {
+    fn clone(&self) -> Self {
+        Self::default()
+    }
 }
 
 // === impl Sort ===

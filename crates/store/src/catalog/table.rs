@@ -5,6 +5,7 @@ use super::{
     order::Order,
     restriction::{Cache, Revisions},
     row::{Projection, Row, RowKey},
+    sort::LastSort,
     tables::Project,
 };
 use jiff::Timestamp;
@@ -18,7 +19,8 @@ pub(super) type ObjectId = (Arc<str>, Arc<str>);
 /// Numbers of the filters that every table has. The filters of the kind follow.
 pub(super) const URGENCY: u8 = 0;
 pub(super) const VISIBILITY: u8 = 1;
-const COMMON_FILTERS: usize = 2;
+pub(super) const MARKS: u8 = 2;
+const COMMON_FILTERS: usize = 3;
 /// More than the incidents that a store can take in one second.
 const MAX_MOVED_ROWS: usize = 4096;
 
@@ -69,6 +71,13 @@ impl<K: Typed> Table<K> {
     /// Returns all rows, newest first, then by namespace and name.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<Row<K>>> {
         self.order.iter()
+    }
+
+    /// Returns up to `count` rows at even distances.
+    pub fn sample(&self, count: usize) -> impl Iterator<Item = &Arc<Row<K>>> {
+        let positions = (0..self.len() as u32).step_by(self.len().div_ceil(count).max(1));
+        self.order
+            .rows(positions.filter_map(|position| self.order.slots().select(position)))
     }
 
     pub fn newest(&self) -> Option<&Arc<Row<K>>> {
@@ -184,7 +193,8 @@ impl<K: Typed> Table<K> {
                 (number, value)
             });
         let common = [(URGENCY, &*urgency), (VISIBILITY, projection.visibility.as_key())];
-        let values = common.into_iter().chain(values);
+        let marks = projection.marks.iter().map(|mark| (MARKS, mark.as_str()));
+        let values = common.into_iter().chain(marks).chain(values);
         let filter_values: Box<[_]> = values
             .map(|(number, value)| (number, self.index.intern(number, value)))
             .collect();
@@ -209,6 +219,7 @@ impl<K: Typed> Table<K> {
         }
         if let Some(row) = self.order.get_mut(slot) {
             row.item = projection.item;
+            row.last_sort = LastSort::default();
             row.filter_values = filter_values;
             row.text = text.into();
             row.next_change = next_change;

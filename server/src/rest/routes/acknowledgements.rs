@@ -10,7 +10,7 @@ use opsdeck_domain::{
     notifications::{pagers::ringing::PagerStates, view::acknowledgement::Reader},
 };
 use opsdeck_resources::{Issue, Typed as _};
-use opsdeck_store::catalog::Snapshot;
+use opsdeck_store::catalog::{Mark, Snapshot};
 use std::sync::Arc;
 
 /// Acknowledge an incident
@@ -125,7 +125,7 @@ impl ApiRequest {
     ) -> Vec<Option<T>> {
         let (all, scope) = (self.unrestricted_catalog().snapshot(), self.scope());
         let routes = self.app.notifications.routes(&all, self.now).await;
-        let issues = || all.believed_issues().collect();
+        let issues = || all.believed_issues_with(&[Mark::Open, Mark::Merged]).collect();
         let pagers = PagerStates::new(issues, &routes, all.silences(), all.own_namespace(), self.now);
         let read_one = |shown: &&Issue| {
             Some(read(&Reader {

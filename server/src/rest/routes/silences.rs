@@ -22,6 +22,7 @@ use opsdeck_domain::{
     questions::{self, Question},
 };
 use opsdeck_resources::AuditEvent;
+use opsdeck_store::catalog::Mark;
 
 /// List silences
 ///
@@ -51,7 +52,7 @@ pub(crate) async fn list_silences(request: ApiRequest) -> Result<Response, Error
             silences::add_covers(
                 &mut items,
                 snapshot.silences(),
-                snapshot.believed_issues(),
+                snapshot.believed_issues_with(&[Mark::Open]),
                 observed.as_deref(),
                 &scope,
             );
@@ -87,7 +88,7 @@ pub(crate) async fn get_silence_matches(request: ApiRequest) -> Result<Response,
         };
         let silence = selectors(&body)?;
         let (snapshot, observed, scope) = (request.snapshot(), request.app.observed(), request.scope());
-        let (existing, issues) = (snapshot.silences(), snapshot.believed_issues());
+        let (existing, issues) = (snapshot.silences(), snapshot.believed_issues_with(&[Mark::Open]));
         let found = silences::matches(&silence, existing, issues, observed.as_deref(), &scope, request.now);
         request.json(&Single::<_, ()>::report("SilenceMatches", found))
     };

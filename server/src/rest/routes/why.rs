@@ -16,6 +16,7 @@ use opsdeck_domain::{
     views::{shares, why},
 };
 use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_store::catalog::Mark;
 use std::sync::Arc;
 
 /// Explain the decisions about an incident
@@ -94,7 +95,7 @@ fn continuation(request: &ApiRequest, merged: &Issue) -> Option<WhyAnswer> {
         return None;
     }
     let (all, visible) = (request.unrestricted_catalog().snapshot(), request.snapshot());
-    let root = responses::root_of(merged, all.believed_issues())?;
+    let root = responses::root_of(merged, all.believed_issues_with(&[Mark::Open]))?;
     let whole = visible.get::<Issue>(root.namespace(), root.name());
     let shown = whole.or_else(|| visible.get::<Issue>(merged.namespace(), &shares::name(root)))?;
     Some(why::continued_in(shown))

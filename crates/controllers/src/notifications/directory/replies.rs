@@ -10,7 +10,7 @@ use opsdeck_domain::{
     },
 };
 use opsdeck_resources::{ChannelType, Issue};
-use opsdeck_store::catalog::Snapshot;
+use opsdeck_store::catalog::{Mark, Snapshot};
 use std::sync::Arc;
 
 impl Directory {
@@ -38,7 +38,7 @@ impl Directory {
                 return false;
             };
             // Each of the incidents with which the outage of a root began can have another alert.
-            let merged = responses::merged_into(issue, snapshot.believed_issues());
+            let merged = responses::merged_into(issue, snapshot.believed_issues_with(&[Mark::Merged]));
             let beginnings = responses::beginnings(issue, &responses::joined(issue, &merged));
             let mut others = beginnings.into_iter().filter_map(|other| pager_of(other)?.alert);
             let is_as_severe =

@@ -26,7 +26,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{Address, ApprovalRequest, EscalationPolicy, Issue, Severity, Typed as _};
 use opsdeck_store::{
-    catalog::{Snapshot, project::approval_context},
+    catalog::{Mark, Snapshot, project::approval_context},
     fixes::of_incident,
     source::WriteError,
 };
@@ -123,7 +123,7 @@ impl Term<'_> {
         if let Some(row) = current
             && team_responses::differ(former, &row.object)
         {
-            for merged in responses::merged_into(&row.object, snapshot.believed_issues()) {
+            for merged in responses::merged_into(&row.object, snapshot.believed_issues_with(&[Mark::Merged])) {
                 self.queue.add(key_of(merged));
             }
         }

@@ -9,6 +9,7 @@ use opsdeck_domain::{
     views::why,
 };
 use opsdeck_resources::{Issue, RemediationPlan, Runbook, Typed as _};
+use opsdeck_store::catalog::Mark;
 use opsdeck_store::fixes::of_incident;
 
 impl Workflow<'_> {
@@ -21,7 +22,7 @@ impl Workflow<'_> {
         // The leader decides with all objects. The answer names none of them.
         let snapshot = self.catalog.snapshot();
         let plans = self.store.plans(&snapshot);
-        let merged = merged_into(issue, snapshot.believed_issues());
+        let merged = merged_into(issue, snapshot.believed_issues_with(&[Mark::Merged]));
         // These include the plans of the ChatCLI operator.
         let stored = of_incident::<RemediationPlan>(&snapshot, issue.namespace(), issue.name());
         let is_open = |plan: &RemediationPlan| plan.status.as_ref().is_none_or(|it| it.completed_at.is_none());

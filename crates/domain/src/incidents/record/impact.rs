@@ -133,6 +133,11 @@ pub(crate) fn id(object: &opsdeck_diagnosis::ResourceRef) -> String {
     hex::encode(&Sha256::digest(format!("{}/{}/{}", object.kind, object.namespace, object.name))[..12])
 }
 
+/// Returns whether an incident has ever been merged into another one.
+pub fn was_merged(issue: &Issue) -> bool {
+    Impact::of(issue).merge.is_some()
+}
+
 /// Returns whether the outage of an incident continues in another one.
 pub fn has_joined(issue: &Issue, root: &Issue) -> bool {
     let merge = Impact::of(issue).merge.filter(|it| it.ended_at.is_none());

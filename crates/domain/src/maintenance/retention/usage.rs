@@ -10,11 +10,10 @@ const MAX_OBJECTS: u64 = 50_000;
 const MAX_BYTES: u64 = 256 * 1024 * 1024;
 /// The key and the `managedFields` of an object, which Opsdeck does not keep.
 const OVERHEAD_BYTES: u64 = 1024;
-const SAMPLE_SIZE: usize = 32;
+pub const SAMPLE_SIZE: usize = 32;
 
-/// Returns the usage of `count` objects, from the sizes of a few of them.
-pub fn estimate<'a, K: Serialize + 'a>(count: usize, objects: impl Iterator<Item = &'a K>) -> Usage {
-    let sample = objects.step_by(count.div_ceil(SAMPLE_SIZE).max(1));
+/// Returns the usage of `count` objects, from the sizes of [`SAMPLE_SIZE`] of them.
+pub fn estimate<'a, K: Serialize + 'a>(count: usize, sample: impl Iterator<Item = &'a K>) -> Usage {
     let sizes = sample.filter_map(|object| Some(serde_json::to_vec(object).ok()?.len() as u64));
     let (sampled, sum) = sizes.fold((0, 0), |(sampled, sum), size| (sampled + 1, sum + size));
     let objects = count as u64;
@@ -36,7 +35,7 @@ mod tests {
 
     #[test]
     fn many_or_large_objects_are_high() {
-        let usage = |count, size: usize| estimate(count, repeat_n(&"x".repeat(size - 2), count));
+        let usage = |count, size: usize| estimate(count, repeat_n(&"x".repeat(size - 2), SAMPLE_SIZE));
         assert_eq!(usage(0, 2), Usage::default());
         assert_eq!(usage(1000, 976).bytes, 2_000_000);
         assert!(!is_high(usage(49_999, 2000)));

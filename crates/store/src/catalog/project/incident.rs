@@ -1,7 +1,7 @@
 //! List item of incidents.
 
 use super::{Context, Project, Projection};
-use crate::catalog::context::MAX_TITLE_CHARS;
+use crate::catalog::{Mark, context::MAX_TITLE_CHARS};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
@@ -16,7 +16,7 @@ use opsdeck_domain::{
     formats::text,
     incidents::{
         evidence::{members, redaction, report},
-        record::incident::Incident,
+        record::{impact, incident::Incident, status},
     },
     masking, notifications,
     storage::wire,
@@ -233,6 +233,8 @@ impl Project for Issue {
             .flag("silenced", item.silenced.is_some())
             .until(snoozed_until)
             .flag("open", item.is_open())
+            .mark(Mark::Open, status::is_open(self))
+            .mark(Mark::Merged, impact::was_merged(self))
             .flag("chaos", item.chaos_induced)
             .flag("acknowledged", item.acknowledged.is_some())
             .flag("snoozed", item.snoozed.is_some())

@@ -1,11 +1,11 @@
 //! Tests queries against a scan of all rows.
 
-use super::{Thing, at, loaded, namespaces, project, things};
-use crate::catalog::{Selection, Sort};
+use super::{Thing, apply, at, loaded, namespaces, project, things};
+use crate::catalog::{Row, Selection, Sort, SortSource};
 use opsdeck_resources::Typed;
 use proptest::prelude::*;
 use serde_json::Value;
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{cell::Cell, cmp::Reverse, collections::BTreeMap};
 
 #[derive(Clone, Debug)]
 struct TestQuery {
@@ -154,6 +154,47 @@ fn page_past_end_is_empty() {
     let table = loaded([Thing::named("ops", "a", 1)], at(0));
     let page = table.page(&Selection::default(), usize::MAX, 100).unwrap();
     assert_eq!((page.total, page.rows.len()), (1, 0));
+}
+
+#[test]
+fn sort_reads_only_changed_items_again() {
+    let thing = |name, score| Thing {
+        score,
+        ..Thing::named("ops", name, 1)
+    };
+    let mut table = loaded([thing("a", 1), thing("b", 2), thing("c", 3)], at(0));
+    let reads = Cell::new(0);
+    let sorted = |table: &crate::catalog::Table<Thing>, order, language| {
+        let source = SortSource {
+            item: &|row: &Row<Thing>| row.item.clone(),
+            complete: &|item| {
+                reads.set(reads.get() + 1);
+                item
+            },
+            language,
+        };
+        let rows = table.all_sorted_as(&Selection::default().sorted(Sort::parse(order)), &source);
+        (
+            String::from_iter(rows.unwrap().iter().map(|row| row.name())),
+            reads.take(),
+        )
+    };
+    assert_eq!(sorted(&table, "riskScore", "en"), ("abc".into(), 3));
+    assert_eq!(sorted(&table, "-riskScore", "en"), ("cba".into(), 0));
+    apply(&mut table, vec![thing("a", 9)], at(0));
+    assert_eq!(sorted(&table, "riskScore", "en"), ("bca".into(), 1));
+    assert_eq!(sorted(&table, "riskScore", "pt"), ("bca".into(), 3));
+    assert_eq!(sorted(&table, "name", "pt"), ("abc".into(), 3));
+}
+
+#[test]
+fn sample_spans_the_table() {
+    let table = loaded(
+        (0..10).map(|second| Thing::named("ops", &second.to_string(), second)),
+        at(0),
+    );
+    let sample = |count| String::from_iter(table.sample(count).map(|row| row.name()));
+    assert_eq!([sample(4), sample(32)], ["9630", "9876543210"]);
 }
 
 #[test]
