@@ -18,7 +18,7 @@ INSTALL_RUST='curl -fsSL https://sh.rustup.rs | sh -s -- -y && . ~/.cargo/env'
 
 NPM_CACHE=${npm_config_cache:-${NPM_CONFIG_CACHE:-$HOME/.npm}}
 
-groups=" $* " checked=' ' report=''
+checked=' ' report=''
 
 # --- Helpers
 
