@@ -19,7 +19,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{AIInsight, Address, ApprovalRequest, AuditEvent, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
-    catalog::{Indexed, Row, RowKey, Selection, Snapshot, SortSource},
+    catalog::{Indexed, Mark, Row, RowKey, Selection, Snapshot, SortSource},
     json,
 };
 use serde_json::Value;
@@ -248,7 +248,7 @@ fn incidents_about<'a>(snapshot: &'a Snapshot, filter: &str, values: &Names) -> 
         "owner" => member.owner.as_ref().is_some_and(|owner| values.contains(owner)),
         _ => values.contains(&member.resource.name),
     };
-    let rows = snapshot.table::<Issue>().iter().filter(|row| {
+    let rows = snapshot.table::<Issue>().marked(&[Mark::AboutOthers]).filter(|row| {
         let namespace = &row.object.spec.resource.namespace;
         (filter == "namespace" && namespace != row.namespace() && values.contains(namespace))
             || members_of(snapshot, &row.object).iter().any(has_value)

@@ -57,6 +57,9 @@ pub enum Mark {
     Open,
     /// The incident has been merged into another one, which can have ended since.
     Merged,
+    UnknownCause,
+    /// The incident is shared, or stored in another namespace than its object.
+    AboutOthers,
 }
 
 impl Mark {
@@ -64,6 +67,8 @@ impl Mark {
         match self {
             Self::Open => "open",
             Self::Merged => "merged",
+            Self::UnknownCause => "unknownCause",
+            Self::AboutOthers => "aboutOthers",
         }
     }
 }

@@ -9,7 +9,6 @@ use opsdeck_api::{
         AnalyticsSummary, CapacityForecast, ComplianceReport, CostSummary, MeanPoint, RemediationStat, Review,
         TopResource, TrendPoint, WeekReview,
     },
-    diagnosis::Certainty,
 };
 use opsdeck_controllers::investigations::cipher;
 use opsdeck_domain::{
@@ -23,8 +22,8 @@ use opsdeck_resources::{
     AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Issue, Kind, PostMortem,
     RemediationPlan, Runbook, ServiceLevelObjective, Typed as _,
 };
-use opsdeck_store::catalog::{Indexed, Snapshot};
-use serde::Deserialize;
+use opsdeck_store::catalog::{Indexed, Mark, Snapshot};
+use std::collections::HashSet;
 
 const DEFAULT_TOP_RESOURCES: usize = 10;
 
@@ -230,22 +229,13 @@ pub(crate) async fn get_review(request: ApiRequest) -> Result<Response, Error> {
         };
         let wanted: Vec<_> = request.params.get_all("owner").into_iter().collect();
         let now = request.now.to_zoned(request.app.notifications.time_zone.clone());
-        let is_unknown = |issue: &Issue| certainty(&snapshot, issue) == Some(Certainty::Unknown);
+        let unknown = snapshot.issues_with(&[Mark::UnknownCause]);
+        let unknown: HashSet<_> = unknown.map(|issue| (issue.namespace(), issue.name())).collect();
+        let is_unknown = |issue: &Issue| unknown.contains(&(issue.namespace(), issue.name()));
         let review = analytics::review(objects, is_unknown, (&scope, &wanted), days, &now);
         request.json(&Single::<_, ()>::report("Review", review))
     };
     Ok(freshness.add_headers(request.run_blocking(respond).await?))
-}
-
-/// Reads the list item of the incident's insight, which is much shorter than its report.
-fn certainty(snapshot: &Snapshot, issue: &Issue) -> Option<Certainty> {
-    #[derive(Deserialize)]
-    struct Item {
-        certainty: Option<Certainty>,
-    }
-    let insight = snapshot.insight_of(issue)?;
-    let row = snapshot.table::<AIInsight>().get(insight.namespace(), insight.name())?;
-    serde_json::from_slice::<Item>(&row.item).ok()?.certainty
 }
 
 /// Get the compliance report

@@ -5,7 +5,7 @@ use crate::catalog::{Mark, context::MAX_TITLE_CHARS};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
-    diagnosis::IncidentDiagnosis,
+    diagnosis::{Certainty, IncidentDiagnosis},
     fix::FixState,
     incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Reopened, Snoozed},
     member::{IncidentMember, SharedExtent},
@@ -235,6 +235,11 @@ impl Project for Issue {
             .flag("open", item.is_open())
             .mark(Mark::Open, status::is_open(self))
             .mark(Mark::Merged, impact::was_merged(self))
+            .mark(Mark::UnknownCause, diagnosis.certainty == Some(Certainty::Unknown))
+            .mark(
+                Mark::AboutOthers,
+                members::is_shared(self) || self.spec.resource.namespace != self.namespace(),
+            )
             .flag("chaos", item.chaos_induced)
             .flag("acknowledged", item.acknowledged.is_some())
             .flag("snoozed", item.snoozed.is_some())
