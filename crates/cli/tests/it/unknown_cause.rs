@@ -293,3 +293,26 @@ async fn preview_stops_scaled_workload() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn review_counts_unknown_causes() {
+    let preview = Preview::start().await;
+    let counts = || {
+        let insights = preview.read("aiinsights?pageSize=100");
+        let unknown = insights["items"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|it| it["certainty"] == "unknown");
+        let review = preview.read("analytics/review?days=90");
+        (
+            unknown.count() as u64,
+            review["spec"]["periods"][0]["unknownCauses"].as_u64().unwrap(),
+        )
+    };
+    wait_until(
+        "both count alike",
+        async || matches!(counts(), (listed @ 1.., counted) if listed == counted),
+    )
+    .await;
+}

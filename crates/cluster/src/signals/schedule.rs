@@ -67,7 +67,7 @@ pub(super) fn next_reads(
             } else {
                 target.priority
             };
-            let is_routine = priority == Priority::Routine || (priority == Priority::Suspect && history.last.is_none());
+            let is_routine = priority == Priority::Routine || (priority != Priority::Problem && history.last.is_none());
             let is_old = history.last.is_none_or(|last| now.duration_since(last) >= PASS_TIME);
             waiting.push(Read {
                 workload: &target.workload,
@@ -95,11 +95,10 @@ pub(super) fn next_reads(
     let watched = take_group(|read| read.priority == Priority::Watched, budget / 4);
     budget -= watched;
     budget -= take_group(|read| read.is_due, budget.saturating_mul(3) / 4);
-    // The watched logs count against the half for urgent ones, so that they delay no routine read.
-    budget -= take_group(
-        |read| read.priority != Priority::Routine,
-        budget.saturating_sub(watched) / 2,
-    );
+    // The watched logs count against the half for urgent ones, which spares the routine reads. The
+    // others keep a quarter, because one team can have any number of watched logs.
+    let urgent = (budget.saturating_sub(watched) / 2).max(budget / 4);
+    budget -= take_group(|read| read.priority != Priority::Routine, urgent);
     budget -= take(waiting.iter_mut().collect(), budget, &mut reads);
     let lacks_start = |read: &&mut Read<'_>| {
         let is_old = read

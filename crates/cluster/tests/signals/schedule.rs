@@ -221,6 +221,16 @@ fn watched_logs_pass_earlier_changes() {
     assert!(as_suspect > 10 && routine <= routine_before, "{as_suspect} {routine}");
 }
 
+#[test]
+fn watched_logs_leave_room_for_suspects() {
+    let groups = [
+        ("aaa", Priority::Watched, 130),
+        ("aaa", Priority::Routine, 8000),
+        ("shop", Priority::Suspect, 3),
+    ];
+    assert_eq!(waits(groups, 500)[2], 10);
+}
+
 /// `web0` is a proxy in front of `web1` to `web3`, which log nothing. From second 300, the requests
 /// to `web2` fail.
 fn with_proxy(uri: &str, elapsed: Duration) -> Option<(u16, String)> {

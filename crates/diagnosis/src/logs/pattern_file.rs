@@ -28,7 +28,7 @@ impl Entry {
 /// `check_key` returns the message for a key that the file may not have.
 pub(crate) fn read(yaml: &str, check_key: fn(&str) -> Result<(), String>) -> Result<Vec<Entry>, String> {
     // A snippet would show a part of any file that was named by mistake.
-    let options = serde_saphyr::options! { with_snippet: false, coerce_quoted_scalars: true };
+    let options = serde_saphyr::options! { with_snippet: false };
     let list: Option<Vec<Spanned<Keys>>> = serde_saphyr::from_str_with_options(yaml, options).map_err(|error| {
         let message = error.render_with_formatter(&UserMessageFormatter);
         let syntax = "Indent with spaces, and quote a text that has \": \" or begins with *";

@@ -55,7 +55,7 @@ pub struct Projection {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Mark {
     Open,
-    /// The incident has been merged into another one, which can have ended since.
+    /// The incident was merged into another one, even if that merge has ended.
     Merged,
     UnknownCause,
     /// The incident is shared, or stored in another namespace than its object.

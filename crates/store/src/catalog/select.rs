@@ -275,6 +275,7 @@ impl<K: Typed> Table<K> {
         let names = Arc::from(Vec::from_iter(names).join(","));
         let keys_of = |row: &Row<K>| {
             let item = (source.item)(row);
+            // The keys are shared by all callers, so those of an item made for one are not kept.
             let is_own = item.as_ptr_range() == row.item.as_ptr_range();
             let read = || SortKeys::from(SortKey::read(&(source.complete)(item), fields));
             if is_own {

@@ -26,7 +26,7 @@ use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
 
 /// The state of all pagers. One value serves many incidents, and reads the others only if needed.
 pub struct PagerStates<'a> {
-    /// The believed Issues of all namespaces.
+    /// The believed Issues of all namespaces, or at least the open and the merged ones.
     issues: Box<dyn Fn() -> Vec<&'a Issue> + 'a>,
     routes: &'a [Route],
     silences: &'a Silences,
