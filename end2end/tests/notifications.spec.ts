@@ -68,7 +68,8 @@ test("a new approval is announced with a link and a sound", async ({ page }) => 
   // A change of this setting must not drop the new approval. It stays on, because the approval can come first.
   await page.getByLabel("With a sound").dispatchEvent("change");
   await expectShown(page, ["Approval needed: Restart Deployment, Scale Deployment for api-latency in shop"]);
-  expect(await page.evaluate(() => "played" in window)).toBe(true);
+  // The sound waits for the list of incidents, too.
+  await expect.poll(() => page.evaluate(() => "played" in window)).toBe(true);
   await clickLast(page);
   await expect(page).toHaveURL(server.url + OTHER);
 
