@@ -2,6 +2,7 @@
 
 use crate::test_app::{OPERATOR, TestApp, VIEWER, directory};
 use jiff::{Timestamp, ToSpan as _};
+use opsdeck_api::diagnosis::Certainty;
 use opsdeck_controllers::Name;
 use opsdeck_domain::{notifications::texts::weekly::Schedule, views::analytics};
 use opsdeck_resources::{Issue, Kind};
@@ -79,17 +80,16 @@ fn review_adds_up_to_the_weekly_figures() {
     ];
     let (now, scope) = (noon().in_tz("Asia/Tokyo").unwrap(), analytics::Scope::default());
     let review = |owners: &[String], days| {
+        let incidents = issues.iter().map(|issue| {
+            let certainty = (issue.metadata.name.as_deref() == Some("day")).then_some(Certainty::Unknown);
+            let facts = Arc::new(analytics::IncidentFacts::of(issue, certainty));
+            analytics::ReportedIncident { issue, facts }
+        });
         let objects = analytics::ReviewObjects {
-            issues: issues.iter().collect(),
+            incidents: incidents.collect(),
             ..Default::default()
         };
-        analytics::review(
-            objects,
-            |it| it.metadata.name.as_deref() == Some("day"),
-            (&scope, owners),
-            days,
-            &now,
-        )
+        analytics::review(objects, (&scope, owners), days, &now)
     };
     let (all, week) = (
         review(&[], 7),
@@ -128,10 +128,10 @@ fn week_lists_the_causes_of_analytics() {
     issues[1].spec.resource.name = "cart".into();
     let (now, scope) = (noon().in_tz("UTC").unwrap(), analytics::Scope::default());
     let objects = analytics::ReviewObjects {
-        issues: issues.iter().collect(),
+        incidents: issues.iter().map(Into::into).collect(),
         ..Default::default()
     };
-    let review = analytics::review(objects, |_| false, (&scope, &[]), 7, &now);
+    let review = analytics::review(objects, (&scope, &[]), 7, &now);
     let week = analytics::week(&issues, [], Vec::new(), (&scope, &[]), &now);
     assert_eq!(week.causes, review.repeated_causes);
     let text = format!("{:?}", analytics::describe_week(&week));

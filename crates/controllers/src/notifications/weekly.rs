@@ -71,8 +71,8 @@ fn review(context: &Context, directory: &Directory, route: &Route, now: &Zoned, 
     let mut silences = Vec::from_iter(snapshot.silences().list(now.timestamp()));
     silences.retain(|it| route.scope().contains(it.namespace.as_deref().unwrap_or_default()));
     let review = analytics::week(
-        snapshot.objects(),
-        snapshot.objects(),
+        snapshot.reported_incidents(),
+        snapshot.reported_post_mortems(),
         silences,
         (&scope, &route.owners),
         now,

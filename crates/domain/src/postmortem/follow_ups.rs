@@ -89,16 +89,6 @@ pub fn list(postmortem: &PostMortem) -> Vec<FollowUp> {
     items.collect()
 }
 
-/// Returns the number of follow-ups if nobody has worked on any, so all are open and have no date.
-/// That needs none of their ids, which are hashes.
-pub(crate) fn count_untouched(postmortem: &PostMortem) -> Option<usize> {
-    let texts = postmortem.status.iter().flat_map(|status| &status.prevention_actions);
-    RECORD
-        .read_or_default(postmortem)
-        .is_empty()
-        .then(|| BTreeSet::from_iter(texts).len())
-}
-
 /// Appends one follow-up, whatever others have changed meanwhile.
 pub fn add(postmortem: &PostMortem, body: &FollowUpBody) -> Result<PlannedWrite, PostMortemError> {
     let (text, mut write) = editing::append_follow_up(postmortem, &body.text)?;

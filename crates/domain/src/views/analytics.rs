@@ -4,6 +4,7 @@
 mod capacity;
 mod compliance;
 mod cost;
+mod facts;
 #[cfg(test)]
 mod generators;
 mod mean_times;
@@ -19,6 +20,7 @@ mod week;
 pub use capacity::{DEFAULT_CAPACITY_DAYS, capacity};
 pub use compliance::{ComplianceObjects, DEFAULT_COMPLIANCE_DAYS, compliance};
 pub use cost::{DEFAULT_COST_DAYS, cost, next_change_of_cost};
+pub use facts::{FollowUpFacts, IncidentFacts, ReportedIncident};
 pub use mean_times::{mttd, mttr};
 pub use period::Period;
 pub use remediation::remediation_stats;
@@ -29,10 +31,9 @@ pub use top_resources::top_resources;
 pub use trends::{Bucket, trends};
 pub use week::{describe_week, week};
 
-use crate::incidents::record::owners;
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use opsdeck_api::Number;
-use opsdeck_resources::{Address, Issue, Typed};
+use opsdeck_resources::{Address, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Selects the objects of a report.
@@ -98,8 +99,12 @@ impl Scope {
     }
 
     /// An empty list of owners selects all.
-    fn has_owner(&self, wanted: &[String], issue: &Issue) -> bool {
-        owners::selects(wanted, issue) || self.shown.iter().any(|it| it.of_owners.contains(&issue.address()))
+    fn has_owner(&self, wanted: &[String], incident: &ReportedIncident<'_>) -> bool {
+        incident.facts.has_owner(wanted)
+            || self
+                .shown
+                .iter()
+                .any(|it| it.of_owners.contains(&incident.issue.address()))
     }
 
     /// Matches the namespace only.
@@ -107,6 +112,15 @@ impl Scope {
         self.namespaces.is_empty()
             || self.namespaces.contains(object.namespace())
             || self.shown.iter().any(|it| it.in_namespaces.contains(&object.address()))
+    }
+
+    /// Returns the incidents that match the namespace, of any time.
+    fn incidents<'a>(
+        &self,
+        all: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+    ) -> impl Iterator<Item = ReportedIncident<'a>> {
+        let all = all.into_iter().map(Into::into);
+        all.filter(move |incident: &ReportedIncident<'a>| self.has_namespace(incident.issue))
     }
 
     /// Returns the objects that match namespace and time.

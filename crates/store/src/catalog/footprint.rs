@@ -4,7 +4,7 @@
 //! short entry a hundred times. So this module counts the allocations of the parsed object, and
 //! computes its row.
 
-use super::{Context, Project, Snapshot, project::Policy};
+use super::{Context, Project, Snapshot, project::Policy, row::Facts};
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
 use opsdeck_resources::Object;
@@ -64,7 +64,11 @@ fn resource_bytes<K: Project + Serialize>(object: &K, context: &Context<'_>) -> 
     let projection = object.project(context);
     let values = projection.filter_values.iter();
     let filters: usize = values.map(|(_, value)| FILTER_VALUE_BYTES + value.len()).sum();
-    let row = projection.item.len() + projection.text.len() + filters;
+    let facts = match &projection.facts {
+        Facts::Incident(facts) => facts.byte_count(),
+        Facts::None | Facts::PostMortem(_) => 0,
+    };
+    let row = projection.item.len() + projection.text.len() + filters + facts;
     if object.redacted().is_some() {
         ROW_BYTES + 2 * (parsed + row)
     } else if context.needs_redacted_row() {

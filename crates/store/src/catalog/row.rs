@@ -4,7 +4,11 @@ use super::{index::FilterValue, sort::LastSort, table::VISIBILITY};
 use crate::json;
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_domain::{access::visibility::Visibility, masking};
+use opsdeck_domain::{
+    access::visibility::Visibility,
+    masking,
+    views::analytics::{FollowUpFacts, IncidentFacts},
+};
 use opsdeck_resources::Typed;
 use serde::Serialize;
 use std::{borrow::Cow, cmp::Reverse, sync::Arc};
@@ -31,6 +35,7 @@ pub struct Row<K> {
     pub(super) filter_values: Box<[FilterValue]>,
     pub(super) next_change: Option<Timestamp>,
     pub(super) last_sort: LastSort,
+    pub(super) facts: Facts,
     /// The row for callers that are limited to namespaces, if it differs.
     redacted: Option<Arc<Self>>,
     /// The stored object, if this is a redacted row.
@@ -44,6 +49,7 @@ pub struct Projection {
     pub(super) text: Box<str>,
     pub(super) filter_values: Vec<(&'static str, Cow<'static, str>)>,
     pub(super) marks: Vec<Mark>,
+    pub(super) facts: Facts,
     pub(super) urgency: u8,
     pub(super) visibility: Visibility,
     /// Times at which the row changes without a write.
@@ -51,15 +57,25 @@ pub struct Projection {
 }
 
 /// Selects rows like a filter that the API does not offer. Most requests need only the few
-/// incidents with a mark, whatever the length of the history.
+/// rows with a mark, whatever the length of the history.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Mark {
     Open,
     /// The incident was merged into another one, even if that merge has ended.
     Merged,
-    UnknownCause,
     /// The incident is shared, or stored in another namespace than its object.
     AboutOthers,
+    /// The AIInsight stores the run of an investigation.
+    Investigation,
+}
+
+/// The values that reports read of an object.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) enum Facts {
+    #[default]
+    None,
+    Incident(Arc<IncidentFacts>),
+    PostMortem(FollowUpFacts),
 }
 
 impl Mark {
@@ -67,8 +83,8 @@ impl Mark {
         match self {
             Self::Open => "open",
             Self::Merged => "merged",
-            Self::UnknownCause => "unknownCause",
             Self::AboutOthers => "aboutOthers",
+            Self::Investigation => "investigation",
         }
     }
 }
@@ -102,6 +118,7 @@ impl<K> Row<K> {
             text: Box::default(),
             filter_values: Box::default(),
             next_change: None,
+            facts: Facts::None,
             last_sort: LastSort::default(),
             redacted: None,
             stored: None,
@@ -142,6 +159,7 @@ impl<K> Row<K> {
                 key: self.key.clone(),
                 text: projection.search_text(&self.key.namespace, &self.key.name).into(),
                 item: projection.item,
+                facts: projection.facts,
                 filter_values: self.filter_values.clone(),
                 next_change: self.next_change,
                 last_sort: LastSort::default(),
@@ -204,6 +222,12 @@ impl Projection {
     #[must_use]
     pub fn flag(self, name: &'static str, value: bool) -> Self {
         self.filter_value(name, if value { "true" } else { "false" })
+    }
+
+    #[must_use]
+    pub(super) fn facts(mut self, facts: Facts) -> Self {
+        self.facts = facts;
+        self
     }
 
     #[must_use]

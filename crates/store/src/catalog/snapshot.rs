@@ -1,6 +1,6 @@
 //! The state of the catalog at one revision, as a whole or for some namespaces.
 
-use super::{Context, Indexed, Mark, Table, Tables, address};
+use super::{Context, Indexed, Mark, Table, Tables, address, row::Facts};
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, member::is_share};
@@ -8,9 +8,10 @@ use opsdeck_domain::{
     access::{tenancy, visibility::Visibility},
     incidents::evidence::report::insight_name,
     instances::active::InstanceChoice,
+    views::analytics::{FollowUpFacts, ReportedIncident},
 };
 use opsdeck_resources::{
-    AIInsight, Address, Instance, Issue, Kind, Object, ObjectMeta, Typed as _, instance_pipeline::Aiops,
+    AIInsight, Address, Instance, Issue, Kind, Object, ObjectMeta, PostMortem, Typed as _, instance_pipeline::Aiops,
 };
 use std::sync::Arc;
 
@@ -93,6 +94,25 @@ impl Snapshot {
     /// Like [`Self::believed_issues`], for those with any of the marks.
     pub fn believed_issues_with(&self, marks: &[Mark]) -> impl Iterator<Item = &Issue> + use<'_> {
         self.issues_with(marks).filter(|issue| self.believes(issue))
+    }
+
+    /// Returns all incidents for a report, newest first.
+    pub fn reported_incidents(&self) -> impl Iterator<Item = ReportedIncident<'_>> {
+        self.table::<Issue>().iter().filter_map(|row| match &row.facts {
+            Facts::Incident(facts) => Some(ReportedIncident {
+                issue: &row.object,
+                facts: facts.clone(),
+            }),
+            _ => None,
+        })
+    }
+
+    /// Returns all post-mortems for a report, newest first.
+    pub fn reported_post_mortems(&self) -> impl Iterator<Item = (&PostMortem, FollowUpFacts)> {
+        self.table::<PostMortem>().iter().filter_map(|row| match row.facts {
+            Facts::PostMortem(facts) => Some((&*row.object, facts)),
+            _ => None,
+        })
     }
 
     /// Returns the same state for another scope, which can also be wider.

@@ -206,7 +206,7 @@ impl<K: Typed> Table<K> {
         } else {
             RowUpdate::Unchanged
         };
-        if update == RowUpdate::Unchanged && row.next_change == next_change {
+        if update == RowUpdate::Unchanged && row.next_change == next_change && row.facts == projection.facts {
             return update;
         }
         // Bitmaps that stay the same are not copied.
@@ -219,6 +219,7 @@ impl<K: Typed> Table<K> {
         }
         if let Some(row) = self.order.get_mut(slot) {
             row.item = projection.item;
+            row.facts = projection.facts;
             row.last_sort = LastSort::default();
             row.filter_values = filter_values;
             row.text = text.into();

@@ -20,10 +20,9 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{
     AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Issue, Kind, PostMortem,
-    RemediationPlan, Runbook, ServiceLevelObjective, Typed as _,
+    RemediationPlan, Runbook, ServiceLevelObjective,
 };
 use opsdeck_store::catalog::{Indexed, Mark, Snapshot};
-use std::collections::HashSet;
 
 const DEFAULT_TOP_RESOURCES: usize = 10;
 
@@ -64,7 +63,7 @@ pub(crate) async fn get_summary(request: ApiRequest) -> Result<Response, Error> 
 pub(crate) async fn get_mttd(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::Issue], |request, snapshot| {
-            let points = analytics::mttd(snapshot.objects(), &scope_with_zone(request));
+            let points = analytics::mttd(snapshot.reported_incidents(), &scope_with_zone(request));
             request.json(&List::whole("MTTDMetrics", points))
         })
         .await
@@ -80,7 +79,7 @@ pub(crate) async fn get_mttd(request: ApiRequest) -> Result<Response, Error> {
 pub(crate) async fn get_mttr(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::Issue], |request, snapshot| {
-            let points = analytics::mttr(snapshot.objects(), &scope_with_zone(request));
+            let points = analytics::mttr(snapshot.reported_incidents(), &scope_with_zone(request));
             request.json(&List::whole("MTTRMetrics", points))
         })
         .await
@@ -179,8 +178,8 @@ pub(crate) async fn get_week(request: ApiRequest) -> Result<Response, Error> {
         let now = request.now.to_zoned(request.app.notifications.time_zone.clone());
         let silences = super::silences::visible(request);
         let review = analytics::week(
-            snapshot.objects(),
-            snapshot.objects(),
+            snapshot.reported_incidents(),
+            snapshot.reported_post_mortems(),
             silences,
             (&scope, &owners),
             &now,
@@ -219,20 +218,18 @@ pub(crate) async fn get_review(request: ApiRequest) -> Result<Response, Error> {
             .iter()
             .filter_map(|it| Some((&it.change, it.verdict.as_deref()?)));
         let owners = observed.as_ref().map(|it| Owners::new(&it.cluster));
+        let runs = snapshot.table::<AIInsight>().marked(&[Mark::Investigation]);
         let objects = ReviewObjects {
-            issues: snapshot.objects::<Issue>().collect(),
-            postmortems: snapshot.objects::<PostMortem>().collect(),
-            insights: snapshot.objects::<AIInsight>().collect(),
+            incidents: snapshot.reported_incidents().collect(),
+            postmortems: snapshot.reported_post_mortems().collect(),
+            insights: runs.map(|row| &*row.object).collect(),
             cipher: cipher.as_ref(),
             silences: super::silences::visible(request),
             deploys: analytics::deploys(judged, |object| owners.as_ref()?.of(object).map(str::to_owned)),
         };
         let wanted: Vec<_> = request.params.get_all("owner").into_iter().collect();
         let now = request.now.to_zoned(request.app.notifications.time_zone.clone());
-        let unknown = snapshot.issues_with(&[Mark::UnknownCause]);
-        let unknown: HashSet<_> = unknown.map(|issue| (issue.namespace(), issue.name())).collect();
-        let is_unknown = |issue: &Issue| unknown.contains(&(issue.namespace(), issue.name()));
-        let review = analytics::review(objects, is_unknown, (&scope, &wanted), days, &now);
+        let review = analytics::review(objects, (&scope, &wanted), days, &now);
         request.json(&Single::<_, ()>::report("Review", review))
     };
     Ok(freshness.add_headers(request.run_blocking(respond).await?))

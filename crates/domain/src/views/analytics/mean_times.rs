@@ -1,9 +1,8 @@
 //! Mean time to detect and mean time to resolve per day. Chaos experiments are excluded.
 
-use super::{Mean, Scope, elapsed};
+use super::{IncidentFacts, Mean, ReportedIncident, Scope, elapsed};
 use crate::incidents::record::{
     ending::{self, Ending},
-    origin::is_chaos,
     status::outage,
 };
 use jiff::civil::Date;
@@ -11,14 +10,14 @@ use opsdeck_api::analytics::MeanPoint;
 use opsdeck_resources::{Issue, Typed as _, issue::CAUSE_LABEL};
 use std::collections::BTreeMap;
 
-pub fn mttd<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope) -> Vec<MeanPoint> {
-    by_day(issues, scope, |issue| Some(time_to_detect(issue)))
+pub fn mttd<'a>(incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>, scope: &Scope) -> Vec<MeanPoint> {
+    by_day(incidents, scope, |facts| Some(facts.time_to_detect))
 }
 
 /// Returns the mean time to resolve, by the day of the creation. A superseded incident is left out,
 /// because its outage continues in another one.
-pub fn mttr<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope) -> Vec<MeanPoint> {
-    by_day(issues, scope, time_to_repair)
+pub fn mttr<'a>(incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>, scope: &Scope) -> Vec<MeanPoint> {
+    by_day(incidents, scope, |facts| facts.time_to_repair)
 }
 
 pub(super) fn time_to_repair(issue: &Issue) -> Option<i128> {
@@ -51,14 +50,17 @@ pub(super) fn time_to_resolve(issue: &Issue) -> Option<i128> {
 
 /// Returns the means per day, oldest first, without empty days.
 fn by_day<'a>(
-    issues: impl IntoIterator<Item = &'a Issue>,
+    incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
     scope: &Scope,
-    nanoseconds: impl Fn(&Issue) -> Option<i128>,
+    nanoseconds: impl Fn(&IncidentFacts) -> Option<i128>,
 ) -> Vec<MeanPoint> {
     let mut days: BTreeMap<Date, Mean> = BTreeMap::new();
-    for issue in scope.select(issues).filter(|issue| !is_chaos(issue)) {
-        if let Some(took) = nanoseconds(issue) {
-            days.entry(scope.day(issue.created_or_zero())).or_default().add(took);
+    for ReportedIncident { facts, .. } in scope.incidents(incidents) {
+        if !facts.is_chaos
+            && scope.has_time(facts.created)
+            && let Some(took) = nanoseconds(&facts)
+        {
+            days.entry(scope.day(facts.created)).or_default().add(took);
         }
     }
     days.into_iter()
@@ -73,6 +75,7 @@ fn by_day<'a>(
 #[cfg(test)]
 mod tests {
     use super::{mttd, mttr};
+    use crate::incidents::record::origin::is_chaos;
     use crate::views::analytics::{
         Scope,
         generators::{self, all},
@@ -130,7 +133,7 @@ mod tests {
             values(&mttd(all(&issues), &Scope::default())),
             [("2026-09-21", 2.5, 2), ("2026-09-23", 50.0, 3)]
         );
-        assert_eq!(mttd([], &Scope::default()), []);
+        assert_eq!(mttd(all::<Issue>(&[]), &Scope::default()), []);
     }
 
     #[test]
@@ -169,7 +172,7 @@ mod tests {
         fn days_add_up_to_period(issues in generators::incidents(), scope in generators::scopes()) {
             let detections = mttd(all(&issues), &scope);
             let repairs = mttr(all(&issues), &scope);
-            let calm = issues.iter().filter(|issue| scope.matches(&***issue) && !super::is_chaos(issue)).count() as u64;
+            let calm = issues.iter().filter(|issue| scope.matches(&***issue) && !is_chaos(issue)).count() as u64;
             let count = |points: &[MeanPoint]| points.iter().map(|point| point.count).sum::<u64>();
             prop_assert_eq!(count(&detections), calm);
             prop_assert!(count(&repairs) <= calm);

@@ -1,14 +1,11 @@
 //! The review of a period: the figures of the weekly review, with their trends and distributions.
 
 use super::{
-    Scope,
-    week::{
-        Page, counted, figures, is_counted, is_long, is_night, open_follow_ups, pages, repeated_causes, retain_since,
-    },
+    FollowUpFacts, ReportedIncident, Scope,
+    week::{Page, counted, figures, is_long, is_night, open_follow_ups, pages, repeated_causes, retain_since},
 };
 use crate::{
     formats::duration::later,
-    incidents::record::owners,
     investigations::record,
     storage::{cipher::Cipher, wire},
 };
@@ -33,51 +30,43 @@ const MAX_OWNERS: usize = 100;
 /// The objects that the caller may see.
 #[derive(Debug, Default)]
 pub struct ReviewObjects<'a> {
-    pub issues: Vec<&'a Issue>,
-    pub postmortems: Vec<&'a PostMortem>,
+    pub incidents: Vec<ReportedIncident<'a>>,
+    pub postmortems: Vec<(&'a PostMortem, FollowUpFacts)>,
     pub silences: Vec<Silence>,
     /// Those of all owners.
     pub deploys: Vec<DeployCount>,
-    /// The objects that can store a run.
+    /// The objects that store a run.
     pub insights: Vec<&'a AIInsight>,
     /// The key of the runs. None while it cannot be read.
     pub cipher: Option<&'a Cipher>,
 }
 
 /// Returns the review of the last `days`. An empty list of owners selects all.
-pub fn review(
-    objects: ReviewObjects<'_>,
-    has_unknown_cause: impl Fn(&Issue) -> bool,
-    (scope, wanted): (&Scope, &[String]),
-    days: u32,
-    now: &Zoned,
-) -> Review {
-    let mut issues: Vec<_> = scope.in_namespaces(objects.issues).collect();
+pub fn review(objects: ReviewObjects<'_>, (scope, wanted): (&Scope, &[String]), days: u32, now: &Zoned) -> Review {
+    let mut incidents: Vec<_> = scope.incidents(objects.incidents).collect();
     let of_deploys = objects.deploys.iter().filter_map(|it| it.owner.as_deref());
-    let all_owners: BTreeSet<_> = issues
-        .iter()
-        .filter_map(|it| owners::of_incident(it))
-        .chain(of_deploys)
-        .collect();
+    let of_incidents = incidents.iter().filter_map(|it| it.facts.owner.as_deref());
+    // `collect` would sort the owners of all incidents.
+    let mut all_owners = BTreeSet::new();
+    all_owners.extend(of_incidents.chain(of_deploys));
     let all_owners = all_owners.into_iter().take(MAX_OWNERS).map(str::to_owned).collect();
-    let periods = periods(
-        days,
-        issues.iter().map(|it| it.created_or_zero()).min(),
-        now.timestamp(),
-    );
-    issues.retain(|it| scope.has_owner(wanted, it));
-    let postmortems = scope.in_namespaces(objects.postmortems);
-    let (open_follow_ups, open_follow_up_count) = open_follow_ups(postmortems, &issues, wanted, MAX_ITEMS, now);
-    retain_since(&mut issues, periods[periods.len() - 1].start);
+    let oldest = incidents.iter().map(|it| it.facts.created).min();
+    let periods = periods(days, oldest, now.timestamp());
+    incidents.retain(|it| scope.has_owner(wanted, it));
+    let (open_follow_ups, open_follow_up_count) =
+        open_follow_ups(objects.postmortems, &incidents, (scope, wanted), MAX_ITEMS, now);
+    retain_since(&mut incidents, periods[periods.len() - 1].start);
     let findings = objects
         .cipher
-        .map(|cipher| findings(&objects.insights, cipher, &issues, &periods[0]));
-    let pages = pages(&issues);
+        .map(|cipher| findings(&objects.insights, cipher, &incidents, &periods[0]));
+    let pages = pages(&incidents);
     let describe = |(age, period): (usize, &Range<Timestamp>)| ReviewPeriod {
-        figures: figures(&issues, &pages, period, now),
-        unknown_causes: counted(&issues, period).filter(|it| has_unknown_cause(it)).count() as u64,
+        figures: figures(&incidents, &pages, period, now),
+        unknown_causes: counted(&incidents, period)
+            .filter(|it| it.facts.has_unknown_cause)
+            .count() as u64,
         dates: if age < 2 {
-            dates(&issues, &pages, period, days, now)
+            dates(&incidents, &pages, period, days, now)
         } else {
             Vec::new()
         },
@@ -97,8 +86,8 @@ pub fn review(
         time_zone: now.time_zone().iana_name().unwrap_or("UTC").to_owned(),
         periods: periods.iter().enumerate().map(describe).collect(),
         pages_by_hour,
-        repeated_causes: repeated_causes(&issues, &periods),
-        noisiest: noisiest(counted(&issues, &periods[0]), &recent, now),
+        repeated_causes: repeated_causes(&incidents, &periods),
+        noisiest: noisiest(counted(&incidents, &periods[0]).map(|it| it.issue), &recent, now),
         open_follow_up_count,
         open_follow_ups,
         long_silences: objects
@@ -131,7 +120,12 @@ fn periods(days: u32, oldest: Option<Timestamp>, now: Timestamp) -> Vec<Range<Ti
 }
 
 /// Counts the verdicts in the encrypted runs, because a tenant can write labels and audit events.
-fn findings(insights: &[&AIInsight], cipher: &Cipher, issues: &[&Issue], period: &Range<Timestamp>) -> FindingCounts {
+fn findings(
+    insights: &[&AIInsight],
+    cipher: &Cipher,
+    incidents: &[ReportedIncident<'_>],
+    period: &Range<Timestamp>,
+) -> FindingCounts {
     let mut verdicts = BTreeMap::<_, Vec<_>>::new();
     for object in insights.iter().filter(|it| period.contains(&it.created_or_zero())) {
         if let Some(run) = record::read(object, cipher)
@@ -144,13 +138,13 @@ fn findings(insights: &[&AIInsight], cipher: &Cipher, issues: &[&Issue], period:
         }
     }
     let mut counts = FindingCounts::default();
-    for issue in issues {
+    if verdicts.is_empty() {
+        return counts;
+    }
+    for ReportedIncident { issue, .. } in incidents.iter().filter(|it| it.facts.is_counted()) {
         let Some(verdicts) = verdicts.get(&(issue.namespace(), issue.name())) else {
             continue;
         };
-        if !is_counted(issue) {
-            continue;
-        }
         for verdict in verdicts {
             match verdict {
                 Some(verdict) if verdict.correct => counts.correct += 1,
@@ -162,7 +156,13 @@ fn findings(insights: &[&AIInsight], cipher: &Cipher, issues: &[&Issue], period:
     counts
 }
 
-fn dates(issues: &[&Issue], pages: &[Page<'_>], period: &Range<Timestamp>, days: u32, now: &Zoned) -> Vec<DayCount> {
+fn dates(
+    incidents: &[ReportedIncident<'_>],
+    pages: &[Page<'_>],
+    period: &Range<Timestamp>,
+    days: u32,
+    now: &Zoned,
+) -> Vec<DayCount> {
     let date = |at: Timestamp| now.time_zone().to_datetime(at).date();
     let (first, last) = (date(period.start), date(period.end.min(now.timestamp())));
     let step = if days > 7 { 7 } else { 1 };
@@ -172,7 +172,7 @@ fn dates(issues: &[&Issue], pages: &[Page<'_>], period: &Range<Timestamp>, days:
         .step_by(step)
         .map(|day| (day, [0; 2]))
         .collect();
-    let starts = counted(issues, period).map(|it| (it.created_or_zero(), 0));
+    let starts = counted(incidents, period).map(|it| (it.facts.created, 0));
     for (at, column) in starts.chain(
         pages
             .iter()

@@ -1,17 +1,12 @@
 //! The weekly review: its figures, and its text for messages and the terminal.
 
-use super::{Mean, Scope, mean_times::time_to_repair};
+use super::{FollowUpFacts, Mean, ReportedIncident, Scope, facts::SentPage};
 use crate::{
     formats::{
         duration::{self, later},
         text::{clean, shorten},
     },
-    incidents::record::{
-        ending::{self, Ending},
-        origin, owners,
-        status::is_open,
-    },
-    notifications::record::{DeliveryRecord, alert::Batch},
+    incidents::record::{ending::Ending, origin},
     postmortem::follow_ups,
     storage::wire,
 };
@@ -38,25 +33,28 @@ const MAX_QUOTED_CHARS: usize = 80;
 
 /// Returns the review of the namespaces of `scope`. An empty list of owners selects all.
 pub fn week<'a>(
-    issues: impl IntoIterator<Item = &'a Issue>,
-    postmortems: impl IntoIterator<Item = &'a PostMortem>,
+    incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+    postmortems: impl IntoIterator<Item = (&'a PostMortem, FollowUpFacts)>,
     mut silences: Vec<Silence>,
     (scope, owners): (&Scope, &[String]),
     now: &Zoned,
 ) -> WeekReview {
-    let mut issues = Vec::from_iter(scope.in_namespaces(issues).filter(|it| owners::selects(owners, it)));
-    let (open_follow_ups, _) = open_follow_ups(scope.in_namespaces(postmortems), &issues, owners, MAX_FOLLOW_UPS, now);
+    let mut incidents: Vec<_> = scope
+        .incidents(incidents)
+        .filter(|it| it.facts.has_owner(owners))
+        .collect();
+    let (open_follow_ups, _) = open_follow_ups(postmortems, &incidents, (scope, owners), MAX_FOLLOW_UPS, now);
     let start = later(now.timestamp(), -WEEK);
     let weeks = [start..Timestamp::MAX, later(start, -WEEK)..start];
-    retain_since(&mut issues, weeks[1].start);
-    let pages = pages(&issues);
+    retain_since(&mut incidents, weeks[1].start);
+    let pages = pages(&incidents);
     silences.retain(|silence| is_long(silence, scope));
     WeekReview {
         time_zone: now.time_zone().iana_name().unwrap_or("UTC").to_owned(),
-        this_week: figures(&issues, &pages, &weeks[0], now),
-        last_week: figures(&issues, &pages, &weeks[1], now),
-        causes: repeated_causes(&issues, &weeks),
-        repeated_causes: causes_by_object(&issues, &weeks),
+        this_week: figures(&incidents, &pages, &weeks[0], now),
+        last_week: figures(&incidents, &pages, &weeks[1], now),
+        causes: repeated_causes(&incidents, &weeks),
+        repeated_causes: causes_by_object(&incidents, &weeks),
         long_silences: silences,
         open_follow_ups,
     }
@@ -76,14 +74,15 @@ pub(super) fn is_long(silence: &Silence, scope: &Scope) -> bool {
 pub(super) type Page<'a> = (Timestamp, &'a Issue);
 
 /// One event on several channels is one page, and so is the summary of a storm.
-pub(super) fn pages<'a>(issues: &[&'a Issue]) -> Vec<Page<'a>> {
+pub(super) fn pages<'a>(incidents: &[ReportedIncident<'a>]) -> Vec<Page<'a>> {
     let mut pages = BTreeMap::new();
-    for &issue in issues {
-        let record = DeliveryRecord::of(issue);
-        for entry in record.deliveries.iter().filter(|it| it.has_paged(issue)) {
-            let summary = entry.batch.map(Batch::due);
-            let key = (summary.unwrap_or(entry.at), summary.is_none().then(|| issue.address()));
-            pages.entry(key).or_insert(issue);
+    for ReportedIncident { issue, facts } in incidents {
+        for page in &facts.pages {
+            let key = match *page {
+                SentPage::Own(at) => (at, Some((issue.namespace(), issue.name()))),
+                SentPage::Summary(at) => (at, None),
+            };
+            pages.entry(key).or_insert(*issue);
         }
     }
     pages.into_iter().map(|((at, _), issue)| (at, issue)).collect()
@@ -93,12 +92,19 @@ pub(super) fn is_night(at: Timestamp, now: &Zoned) -> bool {
     !DAY_HOURS.contains(&now.time_zone().to_datetime(at).hour())
 }
 
-pub(super) fn figures(issues: &[&Issue], pages: &[Page<'_>], week: &Range<Timestamp>, now: &Zoned) -> WeekFigures {
+pub(super) fn figures(
+    incidents: &[ReportedIncident<'_>],
+    pages: &[Page<'_>],
+    week: &Range<Timestamp>,
+    now: &Zoned,
+) -> WeekFigures {
     let (mut figures, mut repair) = (WeekFigures::default(), Mean::default());
-    for issue in issues.iter().filter(|it| week.contains(&it.created_or_zero())) {
-        figures.dismissed += u64::from(ending::of(issue) == Some(Ending::Dismissed));
-        figures.incidents += u64::from(is_counted(issue));
-        time_to_repair(issue).into_iter().for_each(|took| repair.add(took));
+    for ReportedIncident { facts, .. } in incidents.iter().filter(|it| week.contains(&it.facts.created)) {
+        figures.dismissed += u64::from(facts.ending == Some(Ending::Dismissed));
+        figures.incidents += u64::from(facts.is_counted());
+        if let Some(took) = facts.time_to_repair {
+            repair.add(took);
+        }
     }
     for (at, _) in pages.iter().filter(|(at, _)| week.contains(at)) {
         figures.pages += 1;
@@ -109,31 +115,26 @@ pub(super) fn figures(issues: &[&Issue], pages: &[Page<'_>], week: &Range<Timest
 }
 
 /// Removes the chaos experiments, and the incidents that have ended before a time.
-pub(super) fn retain_since(issues: &mut Vec<&Issue>, start: Timestamp) {
-    let ended_at = |issue: &Issue| issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue));
-    issues.retain(|issue| !origin::is_chaos(issue) && ended_at(issue).is_none_or(|at| at >= start));
+pub(super) fn retain_since(incidents: &mut Vec<ReportedIncident<'_>>, start: Timestamp) {
+    incidents.retain(|it| !it.facts.is_chaos && it.facts.resolved_at.is_none_or(|at| at >= start));
 }
 
-pub(super) fn is_counted(issue: &Issue) -> bool {
-    !matches!(ending::of(issue), Some(Ending::Dismissed | Ending::Superseded))
-}
-
-pub(super) fn counted<'a>(issues: &'a [&'a Issue], period: &'a Range<Timestamp>) -> impl Iterator<Item = &'a Issue> {
-    issues
+pub(super) fn counted<'a>(
+    incidents: &'a [ReportedIncident<'a>],
+    period: &'a Range<Timestamp>,
+) -> impl Iterator<Item = &'a ReportedIncident<'a>> {
+    incidents
         .iter()
-        .copied()
-        .filter(move |it| period.contains(&it.created_or_zero()) && is_counted(it))
+        .filter(move |it| period.contains(&it.facts.created) && it.facts.is_counted())
 }
 
 /// Returns the list that Analytics, the terminal and the weekly message share.
-pub(super) fn repeated_causes(issues: &[&Issue], periods: &[Range<Timestamp>]) -> Vec<CauseCount> {
+pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Range<Timestamp>]) -> Vec<CauseCount> {
     let mut counts = BTreeMap::<&str, CauseCount>::new();
     for (age, period) in periods.iter().take(2).enumerate() {
-        // Declared incidents share a label, not a cause.
-        for issue in counted(issues, period).filter(|it| !origin::is_declared(it)) {
-            let count = counts
-                .entry(origin::cause(issue).unwrap_or(&issue.spec.signal_type))
-                .or_default();
+        for ReportedIncident { issue, facts } in counted(incidents, period) {
+            let Some(cause) = &facts.cause else { continue };
+            let count = counts.entry(cause).or_default();
             if age > 0 {
                 count.earlier += 1;
                 continue;
@@ -161,13 +162,13 @@ pub(super) fn repeated_causes(issues: &[&Issue], periods: &[Range<Timestamp>]) -
     named.collect()
 }
 
-fn causes_by_object(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<RepeatedCause> {
+fn causes_by_object(incidents: &[ReportedIncident<'_>], weeks: &[Range<Timestamp>; 2]) -> Vec<RepeatedCause> {
     let mut counts = BTreeMap::<_, [u64; 2]>::new();
-    // Declared incidents share a label, not a cause.
-    for issue in issues.iter().filter(|it| is_counted(it) && !origin::is_declared(it)) {
-        if let Some(week) = weeks.iter().position(|week| week.contains(&issue.created_or_zero())) {
-            let cause = origin::cause(issue).unwrap_or(&issue.spec.signal_type);
-            counts.entry((&issue.spec.resource, cause)).or_default()[week] += 1;
+    for (age, week) in weeks.iter().enumerate() {
+        for ReportedIncident { issue, facts } in counted(incidents, week) {
+            if let Some(cause) = facts.cause.as_deref() {
+                counts.entry((&issue.spec.resource, cause)).or_default()[age] += 1;
+            }
         }
     }
     let mut counts = Vec::from_iter(counts.into_iter().filter(|(_, [new, old])| *new > 0 && new + old > 1));
@@ -181,23 +182,26 @@ fn causes_by_object(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<Rep
     causes.take(MAX_CAUSES_BY_OBJECT).collect()
 }
 
-/// Returns the first open follow-ups by date, and the number of all. `issues` are those of the owners.
+/// Returns the first open follow-ups by date, and the number of all. `incidents` are those of the
+/// owners.
 pub(super) fn open_follow_ups<'a>(
-    postmortems: impl Iterator<Item = &'a PostMortem>,
-    issues: &[&Issue],
-    owners: &[String],
+    postmortems: impl IntoIterator<Item = (&'a PostMortem, FollowUpFacts)>,
+    incidents: &[ReportedIncident<'_>],
+    (scope, owners): (&Scope, &[String]),
     limit: usize,
     now: &Zoned,
 ) -> (Vec<OpenFollowUp>, usize) {
-    let names = LazyCell::new(|| HashSet::<_>::from_iter(issues.iter().map(|it| (it.namespace(), it.name()))));
-    let is_owned = |it: &&PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
-    let (mut all, mut unlisted, today) = (Vec::new(), 0, now.date().to_string());
-    for postmortem in postmortems.filter(is_owned) {
+    let names = incidents.iter().map(|it| (it.issue.namespace(), it.issue.name()));
+    let names = LazyCell::new(|| names.collect::<HashSet<_>>());
+    let is_owned = |it: &PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
+    let (mut all, mut count, today) = (Vec::new(), 0, now.date().to_string());
+    for (postmortem, facts) in postmortems {
+        if facts.count == 0 || !scope.has_namespace(postmortem) || !is_owned(postmortem) {
+            continue;
+        }
+        count += facts.count;
         // Without a date, these would follow all that are listed already.
-        if all.len() >= limit
-            && let Some(count) = follow_ups::count_untouched(postmortem)
-        {
-            unlisted += count;
+        if all.len() >= limit && !facts.has_due_date {
             continue;
         }
         let open = follow_ups::list(postmortem).into_iter().filter(|it| !it.done);
@@ -208,7 +212,6 @@ pub(super) fn open_follow_ups<'a>(
             follow_up,
         }));
     }
-    let count = all.len() + unlisted;
     all.sort_by_cached_key(|it| (it.follow_up.due.is_none(), it.follow_up.due.clone()));
     all.truncate(limit);
     (all, count)

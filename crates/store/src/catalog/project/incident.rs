@@ -1,11 +1,11 @@
 //! List item of incidents.
 
 use super::{Context, Project, Projection};
-use crate::catalog::{Mark, context::MAX_TITLE_CHARS};
+use crate::catalog::{Mark, context::MAX_TITLE_CHARS, row::Facts};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
-    diagnosis::{Certainty, IncidentDiagnosis},
+    diagnosis::IncidentDiagnosis,
     fix::FixState,
     incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Reopened, Snoozed},
     member::{IncidentMember, SharedExtent},
@@ -20,6 +20,7 @@ use opsdeck_domain::{
     },
     masking, notifications,
     storage::wire,
+    views::analytics::IncidentFacts,
 };
 use opsdeck_resources::{AIInsight, ConditionStatus, Issue, IssueState, Severity, Typed, issue::CAUSE_LABEL, moment};
 use std::collections::BTreeSet;
@@ -233,9 +234,9 @@ impl Project for Issue {
             .flag("silenced", item.silenced.is_some())
             .until(snoozed_until)
             .flag("open", item.is_open())
+            .facts(Facts::Incident(IncidentFacts::of(self, diagnosis.certainty).into()))
             .mark(Mark::Open, status::is_open(self))
             .mark(Mark::Merged, impact::was_merged(self))
-            .mark(Mark::UnknownCause, diagnosis.certainty == Some(Certainty::Unknown))
             .mark(
                 Mark::AboutOthers,
                 members::is_shared(self) || self.spec.resource.namespace != self.namespace(),

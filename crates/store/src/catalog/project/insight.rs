@@ -1,10 +1,11 @@
 //! List item of AI insights.
 
 use super::{Context, Project, Projection};
+use crate::catalog::Mark;
 use opsdeck_api::insight::{InsightItem, RULES_PROVIDER, SuggestedAction};
 use opsdeck_domain::{
     incidents::evidence::{redaction, report},
-    masking,
+    investigations, masking,
     storage::wire,
 };
 use opsdeck_resources::{
@@ -66,6 +67,7 @@ impl Project for AIInsight {
         let item = insight_item(self);
         Projection::of(&item)
             .text([&*item.issue_ref, &item.provider, &item.model])
+            .mark(Mark::Investigation, investigations::record::is_taken(self))
             .filter_value("issue", item.issue_ref)
     }
 }

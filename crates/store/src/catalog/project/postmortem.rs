@@ -4,6 +4,7 @@ use super::{
     Context, Project, Projection,
     incident::{chaos_experiment, urgency},
 };
+use crate::catalog::row::Facts;
 use opsdeck_api::{
     incident::TimelineItem,
     postmortem::{AffectedResource, ExecutedAction, Feedback, PostMortemItem},
@@ -13,6 +14,7 @@ use opsdeck_domain::{
     masking,
     postmortem::{content, editing, follow_ups, redacted, review_notes},
     storage::{object::is_managed, wire},
+    views::analytics::FollowUpFacts,
 };
 use opsdeck_resources::{Issue, Typed as _, moment, post_mortem::PostMortem, vocabulary::PostMortemState};
 
@@ -117,6 +119,7 @@ impl Project for PostMortem {
                 &item.summary,
                 &format!("{}/{}", item.resource.kind, item.resource.name),
             ])
+            .facts(Facts::PostMortem(FollowUpFacts::of(self)))
             .urgency(urgency(closed, &self.spec.severity))
             .filter_value("severity", item.severity)
             .filter_value("state", item.state)
