@@ -418,7 +418,9 @@ fn owned_by(owner: &Value, revision: u32) -> Value {
         "apiVersion": "apps/v1", "kind": owner["kind"], "name": metadata["name"], "uid": metadata["uid"], "controller": true,
     });
     json!({
-        "namespace": metadata["namespace"], "name": format!("web-{revision}"), "labels": {"app": "web"},
+        "namespace": metadata["namespace"], "name": format!("web-{revision}"),
+        // By this label, Opsdeck knows the Deployment of a pod whose ReplicaSet it has not seen yet.
+        "labels": {"app": "web", "pod-template-hash": revision.to_string()},
         "ownerReferences": [reference],
     })
 }

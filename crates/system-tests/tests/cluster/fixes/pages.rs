@@ -39,7 +39,7 @@ async fn edited_file_appears_on_every_replica() {
     let submit = |form: &str| client::send(address, "POST", &page, &headers, form).unwrap();
     let form = submit("action=&button=file-settings/app.conf").text;
     for expected in [
-        "\nworkers 1;\nlisten 80;\n</textarea>",
+        ">workers 1;\nlisten 80;\n</textarea>",
         "size: dos.ini, login.yaml.",
         "configmap/settings",
     ] {
