@@ -18,7 +18,7 @@ test.describe(() => {
     await page.goto(preview.url);
     await signIn(page, KEY.operator);
     await hydrated(page);
-    await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(6);
+    await expect(page.getByRole("link", { name: "9 fixes wait for approval." })).toBeVisible();
     await page.screenshot({ path: README_SCREENSHOT });
 
     const incident = await page.getByRole("link", { name: "booking-api: out of memory" }).first().getAttribute("href");
