@@ -419,7 +419,7 @@ fn owned_by(owner: &Value, revision: u32) -> Value {
     });
     json!({
         "namespace": metadata["namespace"], "name": format!("web-{revision}"),
-        // By this label, Opsdeck knows the Deployment of a pod whose ReplicaSet it has not seen yet.
+        // The hash names the Deployment of a pod whose ReplicaSet Opsdeck has not seen yet.
         "labels": {"app": "web", "pod-template-hash": revision.to_string()},
         "ownerReferences": [reference],
     })
