@@ -137,7 +137,7 @@ fn page(bencher: Bencher<'_, '_>, size: usize, number: usize, selection: &Select
     bencher.bench_local(|| {
         out.clear();
         if let Ok(page) = snapshot.table::<Issue>().page(black_box(selection), number, PAGE_SIZE) {
-            page.join(&mut out);
+            page.rows.iter().for_each(|row| out.extend_from_slice(&row.item));
             black_box(page.total);
         }
         black_box(out.len())

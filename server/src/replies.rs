@@ -16,7 +16,7 @@ use http::{Request, header};
 use jiff::Timestamp;
 use opsdeck_api::Role;
 use opsdeck_domain::{
-    incidents::record::responses::Responder, notifications::texts::replies::why_not_acknowledged, views::shares,
+    incidents::record::responses::Responder, notifications::texts::replies::why_not_acknowledged, shares,
 };
 use opsdeck_resources::{AuditEvent, Issue, Kind, Typed as _};
 use opsdeck_store::{fixes::of_incident, source::SyncState};

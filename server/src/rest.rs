@@ -8,6 +8,7 @@ mod csv;
 mod error;
 mod fallback;
 mod freshness;
+mod incidents;
 mod items;
 mod json;
 mod limits;

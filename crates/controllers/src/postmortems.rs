@@ -13,7 +13,7 @@ use opsdeck_domain::{
     fixes::{outline, parts},
     formats::duration::later,
     incidents::{
-        evidence::{errors::read_traces, members, redaction, report::quoted_facts},
+        evidence::{errors::read_traces, members, report::quoted_facts},
         record::annotations,
     },
     postmortem::{
@@ -21,11 +21,11 @@ use opsdeck_domain::{
         tracker,
         writing::{self, PostMortemWrite},
     },
+    shares::{self, AnyIncident, TeamShare},
     storage::{
         object::{is_managed, whole_second},
         wire,
     },
-    views::shares,
 };
 use opsdeck_resources::{Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
@@ -38,6 +38,7 @@ use opsdeck_store::{
 use std::{
     collections::BTreeSet,
     fmt::Debug,
+    iter,
     sync::{Arc, Mutex},
 };
 
@@ -79,7 +80,7 @@ impl PostMortems {
 
     /// Returns the shares that somebody reads. Without that condition, a failed node would leave
     /// a post-mortem in each namespace, even in a cluster with one team.
-    fn shares(&self, context: &Context, snapshot: &Snapshot, root: &Issue) -> Vec<Arc<Issue>> {
+    fn shares(&self, context: &Context, snapshot: &Snapshot, root: &Issue) -> Vec<TeamShare> {
         let members = members::stored(snapshot.insight_of(root));
         let (Some(readers), false) = (&self.readers, members.is_empty()) else {
             return Vec::new();
@@ -91,12 +92,12 @@ impl PostMortems {
             .map(|member| member.resource.namespace.as_str())
             .collect();
         namespaces.retain(|namespace| strangers.iter().any(|scope| scope.contains(namespace)));
-        let share = |namespace: &str| {
-            let address = Address::new(Kind::Issue, namespace, shares::name(root));
-            let visible = context.catalog.snapshot_of(scope_of(namespace));
-            visible.object::<Issue>(&address).cloned()
-        };
-        namespaces.into_iter().filter_map(share).collect()
+        let name = shares::name(root);
+        let own = namespaces
+            .into_iter()
+            .filter_map(|namespace| snapshot.any_share(namespace, &name));
+        own.map(|share| share.capped(snapshot.silences(), context.now()))
+            .collect()
     }
 }
 
@@ -110,7 +111,7 @@ impl Reconciler for PostMortems {
             let since = since(snapshot, installed_at, whole_second(context.responsible_since()));
             *lock(&self.since) = since;
             return queue
-                .recheck_incidents(context, snapshot, |issue: &Issue| is_due(issue, since))
+                .recheck_incidents(context, snapshot, |issue: &Issue| is_due(issue.into(), since))
                 .await;
         };
         queue.add_incidents(changed, Self::INPUTS, snapshot);
@@ -119,10 +120,12 @@ impl Reconciler for PostMortems {
                 .object::<RemediationPlan>(address)
                 .and_then(|plan| outline(plan));
             if let Some(root) = record.as_ref().and_then(|record| parts::root_uid(&record.incident)) {
-                let stored = shared_incidents(snapshot, root)
+                for issue in shared_incidents(snapshot, root)
                     .into_iter()
-                    .filter(|issue| !is_share(issue.name()));
-                stored.for_each(|issue| queue.add(issue.address()));
+                    .filter_map(AnyIncident::stored)
+                {
+                    queue.add(issue.address());
+                }
             }
         }
     }
@@ -134,22 +137,22 @@ impl Reconciler for PostMortems {
         };
         let (cluster, now) = (&self.directory.cluster, context.now());
         let (mut next, mut failure) = (None, None);
+        let shares = self.shares(context, &snapshot, root);
+        let root = snapshot.silences().capped(root.clone(), now);
         // The outage of a team can end before that of its cause.
-        for issue in [root.clone()].into_iter().chain(self.shares(context, &snapshot, root)) {
-            let since = if is_share(issue.name()) {
-                since.max(later(now, -MAX_SHARE_DELAY))
-            } else {
-                since
+        for incident in iter::once(AnyIncident::Stored(&root)).chain(shares.iter().map(AnyIncident::Share)) {
+            let since = match incident {
+                AnyIncident::Stored(_) => since,
+                AnyIncident::Share(_) => since.max(later(now, -MAX_SHARE_DELAY)),
             };
-            if !is_due(&issue, since) {
+            if !is_due(incident, since) {
                 continue;
             }
-            let issue = snapshot.silences().capped(issue, now);
             // A namespace that refuses its post-mortem must not delay those of the others.
-            let written = write_postmortem(&context.catalog, &context.writer, &issue, cluster, since, now).await;
+            let written = write_postmortem(&context.catalog, &context.writer, incident, cluster, since, now).await;
             failure = failure.or(written.err());
-            let visible = snapshot_with(&context.catalog, &issue);
-            if writing::resolved_at(&issue).is_some() && writing::waits_for_fix(&facts(&visible, &issue, cluster)) {
+            let visible = snapshot_with(&context.catalog, incident);
+            if writing::resolved_at(incident).is_some() && writing::waits_for_fix(&facts(&visible, incident, cluster)) {
                 next = Some(later(now, FIX_POLL_INTERVAL));
             }
         }
@@ -162,10 +165,9 @@ impl Reconciler for PostMortems {
 }
 
 /// A comment and a tracker issue reach a post-mortem of any age.
-fn is_due(issue: &Issue, since: Timestamp) -> bool {
-    writing::resolved_at(issue) >= Some(since)
-        || annotations::has_comments(issue)
-        || tracker::of_incident(issue).is_some()
+fn is_due(incident: AnyIncident<'_>, since: Timestamp) -> bool {
+    let has_news = |issue: &Issue| annotations::has_comments(issue) || tracker::of_incident(issue).is_some();
+    writing::resolved_at(incident) >= Some(since) || incident.source_issue().is_some_and(has_news)
 }
 
 /// Returns the time from which ended incidents get a post-mortem. It goes back to the incident of
@@ -175,7 +177,9 @@ fn since(snapshot: &Snapshot, installed_at: Option<Timestamp>, responsible_since
     let last = newest_first.find(|postmortem| is_managed(*postmortem) && !is_share(&postmortem.spec.issue_ref.name));
     let issue = last.and_then(|last| snapshot.get::<Issue>(last.namespace(), &last.spec.issue_ref.name));
     // The post-mortem outlasts its incident.
-    let resolved_at = issue.map_or(last.and_then(PostMortem::created), writing::resolved_at);
+    let resolved_at = issue.map_or(last.and_then(PostMortem::created), |issue| {
+        writing::resolved_at(issue.into())
+    });
     let earliest = last.and_then(PostMortem::created).map(|at| later(at, -MAX_DELAY));
     let since = resolved_at.and(resolved_at.max(earliest).max(installed_at));
     since.map_or(responsible_since, |at| at.min(responsible_since))
@@ -184,14 +188,14 @@ fn since(snapshot: &Snapshot, installed_at: Option<Timestamp>, responsible_since
 pub(crate) async fn write_postmortem(
     catalog: &Catalog,
     writer: &Writer,
-    issue: &Issue,
+    incident: AnyIncident<'_>,
     cluster: &str,
     since: Timestamp,
     now: Timestamp,
 ) -> Result<(), WriteError> {
     for _ in 0..MAX_WRITES {
-        let snapshot = snapshot_with(catalog, issue);
-        let facts = facts(&snapshot, issue, cluster);
+        let snapshot = snapshot_with(catalog, incident);
+        let facts = facts(&snapshot, incident, cluster);
         let stored = facts.sources.postmortem.map(|stored| Arc::new(stored.clone()));
         match (writing::next_write(&facts, stored.as_deref(), since, now), stored) {
             (Some(PostMortemWrite::Plain(change)), _) => {
@@ -211,12 +215,12 @@ pub(crate) async fn write_postmortem(
     Ok(())
 }
 
-/// The snapshot of the whole cluster has no shares.
-fn snapshot_with(catalog: &Catalog, issue: &Issue) -> Arc<Snapshot> {
-    if is_share(issue.name()) {
-        return catalog.snapshot_of(scope_of(issue.namespace()));
+/// The post-mortem of a share gets only the objects that its team may see.
+fn snapshot_with(catalog: &Catalog, incident: AnyIncident<'_>) -> Arc<Snapshot> {
+    match incident {
+        AnyIncident::Stored(_) => catalog.snapshot(),
+        AnyIncident::Share(_) => catalog.snapshot_of(scope_of(incident.namespace())),
     }
-    catalog.snapshot()
 }
 
 fn scope_of(namespace: &str) -> Scope {
@@ -225,21 +229,21 @@ fn scope_of(namespace: &str) -> Scope {
 
 /// The people of a namespace can read its post-mortems with kubectl. So only one in Opsdeck's own
 /// namespace tells of the fixes and the incidents in others.
-fn facts<'a>(snapshot: &'a Snapshot, issue: &'a Issue, cluster: &'a str) -> Facts<'a> {
-    let own = scope_of(issue.namespace());
-    let readers = Visibility::namespace(issue.namespace()).and(Visibility::of_resource(&issue.spec.resource));
-    let scope = if issue.namespace() != snapshot.own_namespace() {
+fn facts<'a>(snapshot: &'a Snapshot, incident: AnyIncident<'a>, cluster: &'a str) -> Facts<'a> {
+    let own = scope_of(incident.namespace());
+    let readers = Visibility::namespace(incident.namespace()).and(Visibility::of_resource(incident.subject()));
+    let scope = if incident.namespace() != snapshot.own_namespace() {
         own
     } else if readers == Visibility::cluster() {
         Scope::Cluster
     } else {
         Scope::Namespaces(readers.namespaces().map(str::to_owned).collect())
     };
-    let mut report = redaction::report(issue, snapshot.insight_of(issue), &scope);
+    let mut report = incident.report(snapshot.unredacted_insight_of(incident), &scope);
     read_traces(&mut report);
-    let evidence = quoted_facts(&report, &wire::resource(&issue.spec.resource));
+    let evidence = quoted_facts(&report, &wire::resource(incident.subject()));
     Facts {
-        sources: sources(snapshot, issue, scope),
+        sources: sources(snapshot, incident, scope),
         cluster,
         evidence,
     }

@@ -13,11 +13,7 @@ pub mod relatives;
 pub(crate) mod wording;
 
 pub(crate) use self::outages::number_outages;
-use crate::{
-    formats::text::clean,
-    incidents::{evidence::redaction, record::incident::Incident},
-    masking,
-};
+use crate::{formats::text::clean, incidents::evidence::redaction, masking, shares::AnyIncident};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
@@ -26,17 +22,15 @@ use opsdeck_api::{
     history::{EventActor, FixStep, Happening, IncidentEvent},
     tracker::TrackerIssue,
 };
-use opsdeck_resources::{
-    AIInsight, ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _, moment,
-};
+use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, PostMortem, RemediationPlan, moment};
 
 /// An incident with the objects that belong to it, as far as its readers may see them.
 #[derive(Clone, Debug)]
 pub struct Sources<'a> {
-    pub issue: &'a Issue,
+    pub incident: AnyIncident<'a>,
     /// The namespaces that the events may name.
     pub scope: Scope,
-    /// The insight with the report of the diagnosis.
+    /// The insight with the report of a stored incident.
     pub report: Option<&'a AIInsight>,
     pub insights: Vec<&'a AIInsight>,
     pub audit: Vec<&'a AuditEvent>,
@@ -44,7 +38,7 @@ pub struct Sources<'a> {
     pub plans: Vec<&'a RemediationPlan>,
     pub requests: Vec<&'a ApprovalRequest>,
     /// The incidents that have joined this one, each with its audit events.
-    pub joined: Vec<(&'a Issue, Vec<&'a AuditEvent>)>,
+    pub joined: Vec<(AnyIncident<'a>, Vec<&'a AuditEvent>)>,
     pub postmortem: Option<&'a PostMortem>,
     pub tracker_issue: Option<TrackerIssue>,
     /// The changes of the workload that the journal has.
@@ -57,24 +51,28 @@ struct Draft(Vec<(Timestamp, IncidentEvent)>);
 
 /// Returns the events of an incident, oldest first.
 pub fn events(sources: &Sources<'_>) -> Vec<IncidentEvent> {
-    let incident = Incident::of(sources.issue, sources.issue.created_or_zero());
+    let incident = sources.incident.typed(sources.incident.created());
+    let deliveries = sources.incident.deliveries();
     // Most stored times are whole seconds. Events of the same time keep this order.
     let mut draft = Draft::default();
     outages::add_changes(&mut draft, sources);
-    outages::add_starts(&mut draft, sources.issue, &incident);
+    outages::add_starts(&mut draft, &incident);
     attachments::add_analyses(&mut draft, sources);
-    messages::add_pages(&mut draft, sources.issue);
+    messages::add_pages(&mut draft, &deliveries);
     for plan in &sources.plans {
         fixes::add_plan(&mut draft, plan, &sources.requests);
     }
-    outages::add_recoveries(&mut draft, sources.issue, &incident);
-    actions::add_own(&mut draft, sources.issue, &incident, &sources.audit);
-    for (issue, audit) in &sources.joined {
-        actions::add_joined(&mut draft, issue, audit);
+    outages::add_recoveries(&mut draft, &incident);
+    actions::add_own(&mut draft, &incident, &sources.audit);
+    for (joined, audit) in &sources.joined {
+        actions::add_joined(&mut draft, &joined.typed(joined.created()), audit);
     }
     attachments::add_tracker_issue(&mut draft, sources.tracker_issue.as_ref());
     attachments::add_postmortem(&mut draft, sources, &incident);
-    messages::add_deliveries(&mut draft, sources.issue, &sources.scope);
+    if let Some(issue) = sources.incident.source_issue() {
+        messages::add_reminders(&mut draft, issue);
+    }
+    messages::add_deliveries(&mut draft, &deliveries, &sources.scope);
     draft.finish(&sources.scope)
 }
 
@@ -118,9 +116,9 @@ fn end_of_second(at: Timestamp) -> Timestamp {
 
 impl<'a> Sources<'a> {
     /// Returns the sources of an incident without other objects.
-    pub fn new(issue: &'a Issue, scope: Scope) -> Self {
+    pub fn new(incident: AnyIncident<'a>, scope: Scope) -> Self {
         Self {
-            issue,
+            incident,
             scope,
             report: None,
             insights: Vec::new(),

@@ -16,6 +16,7 @@ pub mod monitoring;
 pub mod notifications;
 pub mod postmortem;
 pub mod questions;
+pub mod shares;
 pub mod storage;
 pub mod views;
 

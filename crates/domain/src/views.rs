@@ -3,7 +3,8 @@
 pub mod analytics;
 pub mod changes;
 pub mod metrics;
+pub mod related;
 pub mod search;
-pub mod shares;
+pub mod silences;
 pub mod why;
 pub mod workloads;

@@ -6,6 +6,7 @@ mod dependencies;
 mod feed;
 mod footprint;
 mod hidden;
+mod incidents;
 mod index;
 mod order;
 pub mod project;
@@ -24,18 +25,19 @@ mod writer;
 
 pub use context::Context;
 pub use feed::{RowChange, Since};
+pub use incidents::{IncidentRow, Incidents, OwnedIncident};
 pub use row::{Mark, Projection, Row, RowKey};
 pub use select::{Page, Selection};
 pub use snapshot::Snapshot;
 pub use sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortSource};
 pub use table::Table;
-pub use tables::{Indexed, Project, Tables};
+pub use tables::{Indexed, Listed, Project, Projections, Tables};
 
 use crate::{lock, source::memory::is_in_memory};
 use arc_swap::ArcSwap;
 use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
-use opsdeck_api::{access::Scope, incident::NUMBER_LABEL, member::is_share};
+use opsdeck_api::{access::Scope, incident::NUMBER_LABEL};
 use opsdeck_domain::{
     incidents::{evidence::log_rules::SavedRules, record::numbers::IncidentNumbers},
     instances::active::InstanceChoice,
@@ -115,8 +117,9 @@ impl Catalog {
             change(Arc::make_mut(&mut tables.silences));
             let (new, mut edit) = (&tables.silences, Edit::default());
             if old != *new && !(old.all.is_empty() && new.all.is_empty()) {
-                let rows = Issue::table(tables).iter();
-                let changed = rows.filter(|row| old.on_issue(&row.object, now) != new.on_issue(&row.object, now));
+                let rows = Incidents::of_all(tables).iter();
+                let changed =
+                    rows.filter(|row| row.incident().silencing(&old, now) != row.incident().silencing(new, now));
                 edit.due.extend(changed.map(|row| (Kind::Issue, row.key().id())));
             }
             edit
@@ -159,7 +162,7 @@ impl Catalog {
             let kept: BTreeSet<_> = objects.iter().map(Object::address).collect();
             let deleted = (tables.any(kind).ids().into_iter())
                 .filter(|(namespace, _)| scope.is_none_or(|scope| **namespace == *scope))
-                .filter(|id| !kept.contains(&address(kind, id)) && !is_share(&id.1))
+                .filter(|id| !kept.contains(&address(kind, id)))
                 .filter(|(namespace, name)| !tables.any(kind).metadata(namespace, name).is_some_and(is_in_memory))
                 .collect::<Vec<_>>();
             for id in &deleted {
@@ -177,8 +180,8 @@ impl Catalog {
     /// Recomputes rows that change at this time, for example because a snooze has expired.
     pub fn tick(&self, now: Timestamp) {
         self.edit(now, |tables| Edit {
-            due: (Kind::ALL.iter())
-                .flat_map(|&kind| tables.any(kind).due(now).into_iter().map(move |id| (kind, id)))
+            due: (tables.row_tables())
+                .flat_map(|(kind, table)| table.due(now).into_iter().map(move |id| (kind, id)))
                 .collect(),
             ..Edit::default()
         });
@@ -259,10 +262,9 @@ impl Catalog {
     fn edit(&self, now: Timestamp, edit: impl FnOnce(&mut Tables) -> Edit) {
         let mut writer = lock(&self.writer);
         let before = self.snapshot();
-        let earlier = before.tables.with_all_rows();
         let mut edit = edit(&mut writer.tables);
-        shares::update(&mut writer.tables, &earlier, &mut edit, now);
-        let changed = writer.project(&earlier, &edit, now);
+        shares::update(&mut writer.tables, &before.tables, &mut edit, now);
+        let changed = writer.project(&before.tables, &edit, now);
         let revision = writer.revision;
         self.snapshot.store(Arc::new(Snapshot {
             epoch: before.epoch,

@@ -2,32 +2,37 @@
 //! number of other incidents does not matter.
 
 use crate::{
-    catalog::{Selection, Snapshot},
+    catalog::{IncidentRow, Selection, Snapshot},
     fixes::of_incident,
 };
 use opsdeck_api::{ResourceRef, access::Scope};
 use opsdeck_domain::{
     history::{Sources, relatives},
     postmortem::tracker,
+    shares::AnyIncident,
 };
-use opsdeck_resources::{Issue, PostMortem, RemediationPlan, Typed as _};
+use opsdeck_resources::{PostMortem, RemediationPlan, Typed as _};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the sources of an incident or a share. Its relatives outside `scope` are left out.
-pub fn sources<'a>(snapshot: &'a Snapshot, issue: &'a Issue, scope: Scope) -> Sources<'a> {
-    let (namespace, name, report) = (issue.namespace(), issue.name(), snapshot.insight_of(issue));
-    let mut workloads = relatives::workloads(report);
+pub fn sources<'a>(snapshot: &'a Snapshot, incident: AnyIncident<'a>, scope: Scope) -> Sources<'a> {
+    let (namespace, name, report) = (
+        incident.namespace(),
+        incident.name(),
+        snapshot.unredacted_insight_of(incident),
+    );
+    let mut workloads = relatives::workloads(incident, report);
     workloads.retain(|workload| scope.contains(&workload.namespace));
-    let joined = relatives::joined(issue, candidates(snapshot, issue, &workloads, &scope));
+    let joined = relatives::joined(incident, candidates(snapshot, incident, &workloads, &scope));
 
     // The names under which fixes are stored, by their namespace.
     let mut names: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    for incident in joined.iter().chain([&issue]) {
+    for incident in joined.iter().copied().chain([incident]) {
         names
             .entry(incident.namespace())
             .or_default()
             .insert(incident.name().into());
-        if ResourceRef::is_group_kind(&incident.spec.resource.kind) {
+        if ResourceRef::is_group_kind(&incident.subject().kind) {
             for workload in &workloads {
                 let part = relatives::part_name(incident, workload);
                 names.entry(&workload.namespace).or_default().insert(part);
@@ -48,7 +53,7 @@ pub fn sources<'a>(snapshot: &'a Snapshot, issue: &'a Issue, scope: Scope) -> So
     }
     plans.sort_by_key(|plan| (plan.created(), plan.name().len(), plan.name()));
 
-    let with_audit = |joined: &'a Issue| (joined, of_incident(snapshot, joined.namespace(), joined.name()));
+    let with_audit = |joined: AnyIncident<'a>| (joined, of_incident(snapshot, joined.namespace(), joined.name()));
     let mut audit = of_incident(snapshot, namespace, name);
     audit.reverse();
     Sources {
@@ -59,27 +64,25 @@ pub fn sources<'a>(snapshot: &'a Snapshot, issue: &'a Issue, scope: Scope) -> So
         requests: of_incident(snapshot, namespace, name),
         joined: joined.into_iter().map(with_audit).collect(),
         postmortem: of_incident::<PostMortem>(snapshot, namespace, name).first().copied(),
-        tracker_issue: tracker::of_incident(issue),
-        ..Sources::new(issue, scope)
+        tracker_issue: incident.source_issue().and_then(tracker::of_incident),
+        ..Sources::new(incident, scope)
     }
 }
 
 /// Returns the shared incidents and the shares with this UID.
-pub fn shared_incidents<'a>(snapshot: &'a Snapshot, uid: &str) -> Vec<&'a Issue> {
+pub fn shared_incidents<'a>(snapshot: &'a Snapshot, uid: &str) -> Vec<AnyIncident<'a>> {
     let groups = Selection::default().filter("kind", [ResourceRef::SHARED_CHANGE, ResourceRef::SHARED_ERROR]);
-    let issues = snapshot.table::<Issue>().matching(&groups).map(|row| &*row.object);
-    issues
-        .filter(|issue| issue.metadata.uid.as_deref() == Some(uid))
-        .collect()
+    let incidents = snapshot.incidents().matching(&groups).map(IncidentRow::incident);
+    incidents.filter(|incident| incident.uid() == uid).collect()
 }
 
 /// Returns the incidents of the workloads, and the shared incidents of their namespaces.
 fn candidates<'a>(
     snapshot: &'a Snapshot,
-    root: &Issue,
+    root: AnyIncident<'_>,
     workloads: &[ResourceRef],
     scope: &Scope,
-) -> impl Iterator<Item = &'a Issue> + use<'a> {
+) -> impl Iterator<Item = AnyIncident<'a>> + use<'a> {
     let mut found = Vec::new();
     let mut namespaces: BTreeSet<_> = workloads.iter().map(|workload| workload.namespace.as_str()).collect();
     // A group of several namespaces is stored in that of Opsdeck.
@@ -96,9 +99,9 @@ fn candidates<'a>(
             in_namespace.filter("kind", [ResourceRef::SHARED_CHANGE, ResourceRef::SHARED_ERROR]),
         ];
         for selection in &selections {
-            found.extend(snapshot.table::<Issue>().matching(selection).map(|row| &*row.object));
+            found.extend(snapshot.believed(snapshot.incidents().matching(selection)));
         }
     }
-    found.retain(|issue| snapshot.believes(issue) && issue.address() != root.address());
+    found.retain(|incident| incident.address() != root.address());
     found.into_iter()
 }

@@ -2,10 +2,7 @@
 //! is encrypted, and its remarks depend on the caller.
 
 use super::request::ApiRequest;
-use opsdeck_api::{
-    approval::{ApprovalItem, IssueName},
-    incident::NUMBER_LABEL,
-};
+use opsdeck_api::approval::{ApprovalItem, IssueName};
 use opsdeck_domain::{
     fixes::{Plan, approval::plan_of},
     storage::object::is_managed,
@@ -51,13 +48,13 @@ impl ApiRequest {
 
     fn add_shared_incident(&self, item: &mut ApprovalItem, plan: &Plan) {
         let snapshot = self.snapshot();
-        if let Some(issue) = self.shared_incident(&snapshot, plan.object.namespace(), &plan.record.incident) {
-            item.severity = Some(issue.spec.severity.to_string());
-            item.issue_title = Some(self.title_of(issue));
-            item.issue_number = issue.label(NUMBER_LABEL).map(str::to_owned);
+        if let Some(incident) = self.shared_incident(&snapshot, plan.object.namespace(), &plan.record.incident) {
+            item.severity = Some(incident.severity().to_string());
+            item.issue_title = Some(self.title_of(incident));
+            item.issue_number = incident.number().map(str::to_owned);
             item.issue = Some(IssueName {
-                namespace: issue.namespace().into(),
-                name: issue.name().into(),
+                namespace: incident.namespace().into(),
+                name: incident.name().into(),
             });
         }
     }

@@ -13,6 +13,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     approvals::approver,
     fixes::{Plan, approval::plan_of},
+    shares::AnyIncident,
 };
 use opsdeck_resources::{ApprovalRequest, Issue, Severity, Typed as _};
 use opsdeck_store::{
@@ -64,7 +65,7 @@ impl ApiRequest {
             approvable.extend(waiting.iter().filter(|row| self.can_approve(row)).map(|row| row.key()));
             waiting.retain(|row| approvable.contains(row.key()) == is_wanted);
         }
-        let mut incidents: BTreeMap<&RowKey, Option<&Issue>> = BTreeMap::new();
+        let mut incidents: BTreeMap<&RowKey, Option<AnyIncident<'_>>> = BTreeMap::new();
         if self.is_grouped() || selection.sort == Sort::Urgency {
             incidents.extend(
                 waiting
@@ -84,7 +85,9 @@ impl ApiRequest {
             Some(rows) => request.group_item(snapshot, rows, &plans),
             None => request.approval_item(snapshot, row, &plans),
         };
-        let mut rows = self.sorted_rows::<ApprovalRequest>(snapshot, selection, &|row| render(self, snapshot, row))?;
+        let mut rows = self
+            .sorted_page::<ApprovalRequest>(snapshot, selection, (1, usize::MAX), &|row| render(self, snapshot, row))?
+            .rows;
         rows.retain(|row| {
             !followers.contains(row.key()) && is_approvable.is_none_or(|it| it == approvable.contains(row.key()))
         });
@@ -105,13 +108,13 @@ impl ApiRequest {
         !has_voted && (caller.principal.person.is_some() || !ballot.requires_sign_in)
     }
 
-    fn listed_incident<'a>(&self, snapshot: &'a Snapshot, row: &Request, plans: &[Plan]) -> Option<&'a Issue> {
+    fn listed_incident<'a>(&self, snapshot: &'a Snapshot, row: &Request, plans: &[Plan]) -> Option<AnyIncident<'a>> {
         let name = &row.object.spec.issue_ref.name;
         if name.starts_with(PART_PREFIX) {
             let plan = plan_of(&row.object, plans)?;
             return self.shared_incident(snapshot, plan.object.namespace(), &plan.record.incident);
         }
-        snapshot.get::<Issue>(row.namespace(), name)
+        snapshot.get::<Issue>(row.namespace(), name).map(AnyIncident::Stored)
     }
 
     fn approval_item(&self, snapshot: &Snapshot, row: &Row<ApprovalRequest>, plans: &[Plan]) -> Bytes {
@@ -130,17 +133,20 @@ impl ApiRequest {
 }
 
 /// Returns the position of an incident's severity, from the most severe.
-fn rank(issue: Option<&Issue>) -> usize {
-    let position = |issue: &Issue| (Severity::KNOWN.iter()).position(|known| *known == issue.spec.severity.as_str());
-    issue.and_then(position).unwrap_or(Severity::KNOWN.len())
+fn rank(incident: Option<AnyIncident<'_>>) -> usize {
+    let position =
+        |incident: AnyIncident<'_>| (Severity::KNOWN.iter()).position(|known| *known == incident.severity().as_str());
+    incident.and_then(position).unwrap_or(Severity::KNOWN.len())
 }
 
 /// `waiting` starts with the newest request, and each group with its oldest one.
-fn groups(waiting: &[&Request], incidents: &BTreeMap<&RowKey, Option<&Issue>>) -> Groups {
+fn groups(waiting: &[&Request], incidents: &BTreeMap<&RowKey, Option<AnyIncident<'_>>>) -> Groups {
     let (mut groups, mut oldest) = (Groups::new(), BTreeMap::new());
     for row in waiting.iter().rev() {
         let first = match incidents.get(row.key()).copied().flatten() {
-            Some(issue) => *oldest.entry((issue.namespace(), issue.name())).or_insert(row.key()),
+            Some(incident) => *oldest
+                .entry((incident.namespace(), incident.name()))
+                .or_insert(row.key()),
             None => row.key(),
         };
         groups.entry(first.clone()).or_default().push(Arc::clone(row));
@@ -154,15 +160,15 @@ fn summary(snapshot: &Snapshot, items: &[ApprovalItem]) -> ApprovalGroup {
     let namespaces = BTreeSet::from_iter(items.iter().map(|item| item.namespace.clone()));
     let mut owners: BTreeSet<String> = BTreeSet::new();
     let incident = items.first().and_then(|item| item.issue.as_ref());
-    if let Some(row) = incident.and_then(|it| snapshot.table::<Issue>().get(&it.namespace, &it.name)) {
-        for member in members_of(snapshot, &row.object) {
+    if let Some(row) = incident.and_then(|it| snapshot.incidents().get(&it.namespace, &it.name)) {
+        for member in members_of(snapshot, row.incident()) {
             if targets.contains(&(member.resource.name.as_str(), member.resource.namespace.as_str())) {
                 owners.extend(member.owner);
             }
         }
         if owners.is_empty() {
             owners.extend(
-                serde_json::from_slice::<IncidentItem>(&row.item)
+                serde_json::from_slice::<IncidentItem>(row.item())
                     .unwrap_or_default()
                     .owner,
             );

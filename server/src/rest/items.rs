@@ -10,7 +10,7 @@ use axum::{Extension, body::Body, response::IntoResponse as _, response::Respons
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use opsdeck_store::{
-    catalog::{Indexed, Row, Snapshot},
+    catalog::{Indexed, Row, RowKey, Snapshot},
     json,
 };
 use serde_json::Value;
@@ -37,16 +37,22 @@ impl Items {
         rows: impl IntoIterator<Item = &'a Arc<Row<K>>>,
         render: impl Fn(&ApiRequest, &Snapshot, &Row<K>) -> Bytes + Send + Sync + 'static,
     ) -> Self {
-        let keys = rows.into_iter().map(|row| row.key());
+        let read = move |request: &ApiRequest, snapshot: &Snapshot, namespace: &str, name: &str| {
+            let row = snapshot.table::<K>().get(namespace, name)?;
+            Some(render(request, snapshot, row))
+        };
+        Self::named(rows.into_iter().map(|row| row.key()), read)
+    }
+
+    /// `read` gets a namespace and a name, and returns None for a deleted object.
+    pub(super) fn named<'a>(
+        keys: impl Iterator<Item = &'a RowKey>,
+        read: impl Fn(&ApiRequest, &Snapshot, &str, &str) -> Option<Bytes> + Send + Sync + 'static,
+    ) -> Self {
         Self {
             names: keys.map(|key| (key.namespace.clone(), key.name.clone())).collect(),
             position: 0,
-            read: Box::new(
-                move |request: &ApiRequest, snapshot: &Snapshot, namespace: &str, name: &str| {
-                    let row = snapshot.table::<K>().get(namespace, name)?;
-                    Some(render(request, snapshot, row))
-                },
-            ),
+            read: Box::new(read),
         }
     }
 

@@ -2,10 +2,12 @@
 
 use super::{
     Error, csv,
+    incidents::find_incident,
     items::{Items, MAX_BUFFERED_BYTES, join},
     parts::part_of,
     request::ApiRequest,
     response::json_bytes,
+    scope::only_a_share,
 };
 use crate::http::load_limits::Streamed;
 use axum::{
@@ -16,14 +18,13 @@ use bytes::Bytes;
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use opsdeck_api::{
     API_VERSION, ListMeta, ResourceMeta,
-    incident::{NUMBER_LABEL, NUMBER_PREFIX},
     kinds::{Filter, FilterValues, KindInfo},
     phrase,
 };
 use opsdeck_domain::{incidents::record::origin, storage::wire::resource_meta};
 use opsdeck_resources::Kind;
 use opsdeck_store::{
-    catalog::{Indexed, Page, Row, Selection, Snapshot, Sort},
+    catalog::{Indexed, Page, Row, RowKey, Selection, Snapshot, Sort},
     json,
 };
 use std::{collections::BTreeSet, io::Write as _, sync::Arc};
@@ -84,21 +85,48 @@ impl ApiRequest {
         self.params.flag("download") == Some(true) || self.wants_csv
     }
 
+    /// Returns the number and the size of the requested page. A file has all rows.
+    pub(super) fn wanted_page(&self) -> (usize, usize) {
+        if self.is_export() {
+            return (1, usize::MAX);
+        }
+        (self.params.page(), self.params.page_size())
+    }
+
     fn list_selected<K: Indexed>(&self, snapshot: &Snapshot, selection: &Selection) -> Result<Response, Error> {
-        let render = |request: &Self, snapshot: &Snapshot, row: &Row<K>| request.listed_item(snapshot, row);
-        if self.is_export() || !selection.sort.shown_fields().is_empty() {
-            let rows = self.sorted_rows::<K>(snapshot, selection, &|row| self.sorted_item(snapshot, row))?;
-            return self.respond_with_rows(snapshot, &rows, render);
+        let page = self.sorted_page::<K>(snapshot, selection, self.wanted_page(), &|row| {
+            self.sorted_item(snapshot, row)
+        })?;
+        let is_rendered = self.translates(K::KIND) || page.rows.iter().any(|row| part_of(row).is_some());
+        let rows: Vec<_> = page.rows.iter().map(|row| (row.key(), &row.item)).collect();
+        let read = |request: &Self, snapshot: &Snapshot, namespace: &str, name: &str| {
+            Some(request.listed_item(snapshot, snapshot.table::<K>().get(namespace, name)?))
+        };
+        self.respond_with_page(snapshot, K::info(), (page.total, &rows), is_rendered, read)
+    }
+
+    /// Responds with the rows of [`Self::wanted_page`], each with its key and its item in the
+    /// catalog. `read` returns the item that the caller gets, which differs only if `is_rendered`.
+    pub(super) fn respond_with_page(
+        &self,
+        snapshot: &Snapshot,
+        info: &'static KindInfo,
+        (total, rows): (usize, &[(&RowKey, &Bytes)]),
+        is_rendered: bool,
+        read: fn(&Self, &Snapshot, &str, &str) -> Option<Bytes>,
+    ) -> Result<Response, Error> {
+        let size: usize = rows.iter().map(|(_, item)| item.len() + 1).sum();
+        if is_rendered || self.is_export() || size >= MAX_BUFFERED_BYTES {
+            let items = Items::named(rows.iter().map(|(key, _)| *key), read);
+            return self.respond_with_items(snapshot, info, total, items);
         }
-        let (page, size) = (self.params.page(), self.params.page_size());
-        let rows = snapshot.table::<K>().page(selection, page, size)?;
-        let mut body = page_start(&rows, page, size);
-        let has_parts = rows.rows.iter().any(|row| part_of(row).is_some());
-        if self.translates(K::KIND) || has_parts || rows.size() >= MAX_BUFFERED_BYTES {
-            return Ok(Items::new(&rows.rows, render).into_list(self, snapshot, body));
+        let mut body = list_start(info.api_kind, self.list_meta(total), size);
+        for (position, (_, item)) in rows.iter().enumerate() {
+            if position > 0 {
+                body.push(b',');
+            }
+            body.extend_from_slice(item);
         }
-        body.reserve(rows.size() + 3);
-        rows.join(&mut body);
         body.extend(b"]}\n");
         Ok(json_bytes(body))
     }
@@ -110,20 +138,33 @@ impl ApiRequest {
         rows: &[Arc<Row<K>>],
         render: impl Fn(&Self, &Snapshot, &Row<K>) -> Bytes + Send + Sync + 'static,
     ) -> Result<Response, Error> {
+        let (page, size) = self.wanted_page();
+        let shown = rows.iter().skip((page - 1).saturating_mul(size)).take(size);
+        self.respond_with_items(snapshot, K::info(), rows.len(), Items::new(shown, render))
+    }
+
+    fn respond_with_items(
+        &self,
+        snapshot: &Snapshot,
+        info: &'static KindInfo,
+        total: usize,
+        items: Items,
+    ) -> Result<Response, Error> {
         if self.wants_csv {
-            return csv::response(self, K::info(), Items::new(rows, render));
+            return csv::response(self, info, items);
         }
         if self.is_export() {
-            return self.json_file(K::info(), rows.len(), Items::new(rows, render));
+            return self.json_file(info, total, items);
         }
-        let (page, size) = (self.params.page(), self.params.page_size());
-        let meta = ListMeta {
-            total_count: rows.len() as u64,
-            page: page as u64,
-            page_size: size as u64,
-        };
-        let shown = rows.iter().skip((page - 1).saturating_mul(size)).take(size);
-        Ok(Items::new(shown, render).into_list(self, snapshot, list_start(K::info().api_kind, meta, 0)))
+        Ok(items.into_list(self, snapshot, list_start(info.api_kind, self.list_meta(total), 0)))
+    }
+
+    fn list_meta(&self, total: usize) -> ListMeta {
+        ListMeta {
+            total_count: total as u64,
+            page: self.params.page() as u64,
+            page_size: self.params.page_size() as u64,
+        }
     }
 
     fn json_file(&self, info: &KindInfo, total: usize, items: Items) -> Result<Response, Error> {
@@ -167,14 +208,10 @@ impl ApiRequest {
         one.into_iter().collect()
     }
 
-    /// Returns the row with this name, in the namespace that the query gives. The name of a share
-    /// stands for the whole incident if the caller may see that, because teams pass their links on.
+    /// Returns the row with this name, in the namespace that the query gives.
     pub(super) fn find<'a, K: Indexed>(&self, snapshot: &'a Snapshot, name: &str) -> Result<&'a Arc<Row<K>>, Error> {
-        if K::KIND == Kind::Issue
-            && let Some((namespace, root)) = snapshot.root_of_share(name)
-            && let Some(row) = snapshot.table::<K>().get(namespace, root)
-        {
-            return Ok(row);
+        if K::KIND == Kind::Issue {
+            return stored(snapshot, self.find_incident(snapshot, name)?.key());
         }
         find(snapshot, self.params.get("namespace"), name)
     }
@@ -205,48 +242,59 @@ impl ApiRequest {
 }
 
 /// Finds an object by name. Without a namespace, the kind's default namespace applies if the caller
-/// sees it. Otherwise the name must be unique. The number of an incident stands for its name, which
-/// has no capital letters.
+/// sees it. Otherwise the name must be unique.
 pub(super) fn find<'a, K: Indexed>(
     snapshot: &'a Snapshot,
     namespace: Option<&str>,
     name: &str,
 ) -> Result<&'a Arc<Row<K>>, Error> {
+    if K::KIND == Kind::Issue {
+        return stored(snapshot, find_incident(snapshot, namespace, name)?.key());
+    }
     let (table, info) = (snapshot.table::<K>(), K::info());
-    let is_number = K::KIND == Kind::Issue && name.starts_with(NUMBER_PREFIX);
-    let default = info
-        .default_namespace
-        .filter(|default| snapshot.scope().contains(default));
-    if !is_number && let Some(namespace) = namespace.or(default) {
+    if let Some(namespace) = namespace.or(default_namespace(snapshot, info)) {
         return (table.get(namespace, name)).ok_or_else(|| not_found(info, namespace, name));
     }
     let mut rows: Vec<_> = table.named(name).collect();
-    if is_number {
-        // Pages add the namespace to the numbers of the ChatCLI operator.
-        rows.extend(table.iter().filter(|row| {
-            let rest = row
-                .object
-                .label(NUMBER_LABEL)
-                .and_then(|number| name.strip_prefix(number));
-            rest.is_some_and(|rest| rest.is_empty() || rest.strip_prefix('-') == Some(row.namespace()))
-                && namespace.is_none_or(|namespace| namespace == row.namespace())
-        }));
-    }
-    // A moved incident keeps its name, and so does its closed original.
+    // The objects of a moved incident keep their names, and so do their originals.
     let moved_from = |row: &&'a Arc<Row<K>>| origin::moved_from(&*row.object, snapshot.own_namespace());
     let former = rows.iter().find_map(moved_from);
     rows.retain(|row| Some(row.namespace()) != former);
-    match rows.as_slice() {
-        [row] => Ok(*row),
-        [] if namespace.is_some() => Err(not_found(info, namespace.unwrap_or_default(), name)),
-        [] => Err(Error::not_found(phrase!(
+    only(
+        info,
+        None,
+        name,
+        rows.into_iter().map(|row| (row.namespace(), row)).collect(),
+    )
+}
+
+/// Returns 403 for the key of a share. So only the routes that ask for a share get one.
+fn stored<'a, K: Indexed>(snapshot: &'a Snapshot, key: &RowKey) -> Result<&'a Arc<Row<K>>, Error> {
+    snapshot.table().get(&key.namespace, &key.name).ok_or_else(only_a_share)
+}
+
+pub(super) fn default_namespace(snapshot: &Snapshot, info: &KindInfo) -> Option<&'static str> {
+    (info.default_namespace).filter(|default| snapshot.scope().contains(default))
+}
+
+/// Returns the only one of the rows that have a name. `found` has the namespace of each.
+pub(super) fn only<R: Copy>(
+    info: &KindInfo,
+    namespace: Option<&str>,
+    name: &str,
+    found: Vec<(&str, R)>,
+) -> Result<R, Error> {
+    match (found.as_slice(), namespace) {
+        ([(_, row)], _) => Ok(*row),
+        ([], Some(namespace)) => Err(not_found(info, namespace, name)),
+        ([], None) => Err(Error::not_found(phrase!(
             "{:tr} not found: there is no {name} in any namespace",
             info.noun
         ))),
-        several => Err(Error::ambiguous(
+        (several, _) => Err(Error::ambiguous(
             info.noun,
             name,
-            several.iter().map(|row| row.namespace()),
+            several.iter().map(|(namespace, _)| *namespace),
         )),
     }
 }

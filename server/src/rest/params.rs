@@ -217,10 +217,13 @@ impl Params {
         value
     }
 
-    /// Adds a warning to the response.
+    /// Adds a warning to the response, once even if the parameter is read again.
     pub(super) fn warn_ignored(&self, what: &str, why: &str) {
-        if let Ok(mut ignored) = self.ignored.lock() {
-            ignored.push((what.to_owned(), why.to_owned()));
+        let warning = (what.to_owned(), why.to_owned());
+        if let Ok(mut ignored) = self.ignored.lock()
+            && !ignored.contains(&warning)
+        {
+            ignored.push(warning);
         }
     }
 }

@@ -8,15 +8,15 @@ use opsdeck_api::{
     audit::AuditEventItem,
     incident::PART_PREFIX,
     kinds::{ISSUE, NAMESPACE},
-    member::is_share,
     remediation::RemediationItem,
 };
 use opsdeck_domain::{
     fixes::{self, IncidentRef, parts},
     incidents::record::responses,
+    shares::AnyIncident,
     storage::object::uid,
 };
-use opsdeck_resources::{AuditEvent, Issue, Kind, RemediationPlan, Typed as _};
+use opsdeck_resources::{AuditEvent, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Indexed, Mark, Row, Selection, Snapshot},
     history::shared_incidents,
@@ -32,16 +32,17 @@ impl ApiRequest {
         snapshot: &'a Snapshot,
         namespace: &str,
         part: &IncidentRef,
-    ) -> Option<&'a Issue> {
+    ) -> Option<AnyIncident<'a>> {
         let root = parts::root_uid(part)?;
         // The fixes of a namespace's shared incident continue after its merge into a wider one.
         let all = self.unrestricted_catalog().snapshot();
         let former = shared_incidents(&all, root)
             .into_iter()
+            .filter_map(AnyIncident::stored)
             .find(|issue| issue.namespace() == namespace);
         let wider = former.and_then(|former| responses::root_of(former, all.believed_issues_with(&[Mark::Open])));
-        let mut issues = shared_incidents(snapshot, wider.map_or(root, uid)).into_iter();
-        issues.find(|issue| !is_share(issue.name()) || issue.namespace() == namespace)
+        let mut incidents = shared_incidents(snapshot, wider.map_or(root, uid)).into_iter();
+        incidents.find(|incident| incident.stored().is_some() || incident.namespace() == namespace)
     }
 
     /// Like [`Self::shared_incident`], for the name of a part. None after its fixes are deleted.
@@ -50,7 +51,7 @@ impl ApiRequest {
         snapshot: &'a Snapshot,
         namespace: &str,
         part: &str,
-    ) -> Option<&'a Issue> {
+    ) -> Option<AnyIncident<'a>> {
         let selection = Selection::default()
             .filter(NAMESPACE.name, [namespace])
             .filter(ISSUE.name, [part]);
@@ -60,19 +61,19 @@ impl ApiRequest {
     }
 
     /// Returns the title of a shared incident in the language of the request.
-    pub(super) fn title_of(&self, issue: &Issue) -> String {
-        translate(&issue.spec.description, self.language())
+    pub(super) fn title_of(&self, incident: AnyIncident<'_>) -> String {
+        translate(incident.description(), self.language())
     }
 
     /// Adds the shared incident to the JSON of a fix or an audit event that belongs to a part.
     pub(super) fn with_incident_of_part<K: Indexed>(&self, snapshot: &Snapshot, row: &Row<K>, item: Bytes) -> Bytes {
-        let issue = part_of(row).and_then(|part| self.incident_of_part(snapshot, row.namespace(), part));
-        let completed = issue.and_then(|issue| self.completed(K::KIND, &item, issue));
+        let incident = part_of(row).and_then(|part| self.incident_of_part(snapshot, row.namespace(), part));
+        let completed = incident.and_then(|incident| self.completed(K::KIND, &item, incident));
         completed.map_or(item, Into::into)
     }
 
-    fn completed(&self, kind: Kind, item: &[u8], issue: &Issue) -> Option<Vec<u8>> {
-        let issue_title = Some(self.title_of(issue));
+    fn completed(&self, kind: Kind, item: &[u8], incident: AnyIncident<'_>) -> Option<Vec<u8>> {
+        let issue_title = Some(self.title_of(incident));
         if kind == Kind::AuditEvent {
             let item = serde_json::from_slice(item).ok()?;
             return Some(json::to_masked_bytes(&AuditEventItem { issue_title, ..item }));
@@ -80,8 +81,8 @@ impl ApiRequest {
         Some(json::to_masked_bytes(&RemediationItem {
             issue_title,
             shared_issue: Some(IssueName {
-                namespace: issue.namespace().into(),
-                name: issue.name().into(),
+                namespace: incident.namespace().into(),
+                name: incident.name().into(),
             }),
             ..serde_json::from_slice(item).ok()?
         }))

@@ -9,7 +9,6 @@ use jiff::Timestamp;
 use opsdeck_api::{
     Role,
     access::{Grants, Scope},
-    member::is_share,
     phrase,
 };
 use opsdeck_controllers::remediation::Workflow;
@@ -150,9 +149,6 @@ impl ApiRequest {
         let (catalog, caller) = (self.app.catalog.clone(), self.caller.clone());
         move |object: &K| {
             let grants = &caller.grants;
-            if is_share(object.name()) {
-                return Err(Error::forbidden(ONLY_A_SHARE));
-            }
             if grants.allows(role, "") {
                 return Ok(());
             }
@@ -172,6 +168,10 @@ fn require_role_in(grants: &Grants, role: Role, namespace: &str) -> Result<(), E
     } else {
         Err(missing_role(role, namespace))
     }
+}
+
+pub(super) fn only_a_share() -> Error {
+    Error::forbidden(ONLY_A_SHARE)
 }
 
 /// Clients of upstream match the text before the colon.

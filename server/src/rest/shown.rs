@@ -1,9 +1,9 @@
 //! Sorts and filters lists by what the dashboard shows, where that is no member of the items.
 
-use super::{Error, request::ApiRequest};
+use super::{Error, incidents::cause_in_title, request::ApiRequest};
 use bytes::Bytes;
 use opsdeck_api::{
-    incident::{NUMBER_LABEL, NUMBER_PREFIX},
+    incident::NUMBER_PREFIX,
     kinds::{ISSUE, NAMESPACE},
     member::IncidentMember,
 };
@@ -11,60 +11,51 @@ use opsdeck_app::{Language, searched_translation, shown_value};
 use opsdeck_diagnosis::{Cause, ResourceRef};
 use opsdeck_domain::{
     fixes::parts,
-    incidents::{
-        evidence::{members, report},
-        record::origin,
-    },
+    incidents::evidence::{redaction, report},
+    shares::AnyIncident,
     views::{analytics::Shown, search::SearchQuery},
 };
-use opsdeck_resources::{AIInsight, Address, ApprovalRequest, AuditEvent, Issue, Kind, RemediationPlan, Typed as _};
+use opsdeck_resources::{Address, ApprovalRequest, AuditEvent, Kind, RemediationPlan};
 use opsdeck_store::{
-    catalog::{Indexed, Mark, Row, RowKey, Selection, Snapshot, SortSource},
+    catalog::{IncidentRow, Indexed, Mark, Page, Row, RowKey, Selection, Snapshot, SortSource},
     json,
 };
 use serde_json::Value;
-use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+use std::{borrow::Cow, collections::BTreeSet};
 
 type Names = BTreeSet<String>;
 
 impl ApiRequest {
-    /// Returns all matching rows in the requested order. `render` returns the item of a row.
-    pub(super) fn sorted_rows<K: Indexed>(
+    /// Returns a page with a size, in the requested order. `render` returns the item of a row.
+    pub(super) fn sorted_page<K: Indexed>(
         &self,
         snapshot: &Snapshot,
         selection: &Selection,
+        (page, size): (usize, usize),
         render: &dyn Fn(&Row<K>) -> Bytes,
-    ) -> Result<Vec<Arc<Row<K>>>, Error> {
+    ) -> Result<Page<K>, Error> {
         let (table, fields) = (snapshot.table::<K>(), selection.sort.shown_fields());
         if fields.is_empty() {
-            return Ok(table.all(selection)?);
+            return Ok(table.page(selection, page, size)?);
         }
         let source = SortSource {
             item: render,
             complete: &|item| self.with_shown_values(K::KIND, &fields, &item),
             language: &format!("{:?}", self.language()),
         };
-        Ok(table.all_sorted_as(selection, &source)?)
+        Ok(table.page_sorted_as(selection, (page, size), &source)?)
     }
 
     /// Returns the item by which a row is sorted. Translating an item takes 15 times as long as
-    /// sorting it, and the dashboard itself translates most titles.
+    /// sorting it, and the dashboard itself translates the columns of audit events.
     pub(super) fn sorted_item<K: Indexed>(&self, snapshot: &Snapshot, row: &Row<K>) -> Bytes {
-        let has_own_title = |issue: &Issue| origin::cause(issue).is_some() && cause_in_title(issue).is_none();
-        let needs_translation = match K::KIND {
-            Kind::Issue => {
-                self.wants_portuguese() && snapshot.get(row.namespace(), row.name()).is_some_and(has_own_title)
-            }
-            Kind::AuditEvent => false,
-            _ => true,
-        };
-        if needs_translation {
+        if K::KIND != Kind::AuditEvent {
             return self.listed_item(snapshot, row);
         }
         self.with_incident_of_part(snapshot, row, row.item.clone())
     }
 
-    fn with_shown_values(&self, kind: Kind, fields: &[&str], item: &[u8]) -> Bytes {
+    pub(super) fn with_shown_values(&self, kind: Kind, fields: &[&str], item: &[u8]) -> Bytes {
         let mut item = Value::Object(serde_json::from_slice(item).unwrap_or_default());
         for field in fields {
             item[*field] = shown_value(self.language(), kind.as_str(), field, &item);
@@ -123,8 +114,8 @@ impl ApiRequest {
         match K::KIND {
             Kind::Issue if text.contains(['/', '#']) || self.wants_portuguese() => {
                 let (query, language) = (SearchQuery::parse(text), self.language());
-                let rows = snapshot.table::<Issue>().iter().filter(|row| {
-                    (query.iter()).any(|query| query.rank_incident(&searched_text(row, language)).is_some())
+                let rows = snapshot.incidents().iter().filter(|row| {
+                    (query.iter()).any(|query| query.rank_incident(&searched_text(*row, language)).is_some())
                 });
                 rows.map(|row| row.key()).collect()
             }
@@ -144,22 +135,22 @@ impl ApiRequest {
         let is_wanted = |name: &str| names.contains(&name.to_lowercase());
         let language = self.language();
         let mut found = BTreeSet::new();
-        for issue in snapshot.objects::<Issue>() {
-            let title: &str = &issue.spec.description;
+        for incident in snapshot.incidents().iter().map(IncidentRow::incident) {
+            let title: &str = incident.description();
             let translated = (title.split_once(": "))
                 .and_then(|(workload, cause)| Some(format!("{workload}: {}", language.translation(cause)?)));
             // Pages add the namespace to the numbers of the ChatCLI operator.
-            let has_number = (issue.label(NUMBER_LABEL))
-                .is_some_and(|number| is_wanted(number) || is_wanted(&format!("{number}-{}", issue.namespace())));
-            let texts = [issue.name(), title, issue.spec.resource.name.as_str()];
+            let has_number = (incident.number())
+                .is_some_and(|number| is_wanted(number) || is_wanted(&format!("{number}-{}", incident.namespace())));
+            let texts = [incident.name(), title, incident.subject().name.as_str()];
             let is_called = has_number || texts.into_iter().chain(translated.as_deref()).any(is_wanted);
-            let mut workloads = Vec::from_iter(members_of(snapshot, issue).into_iter().map(|it| it.resource));
+            let mut workloads = Vec::from_iter(members_of(snapshot, incident).into_iter().map(|it| it.resource));
             workloads.retain(|workload| is_called || is_wanted(&workload.name));
             if is_called || !workloads.is_empty() {
-                found.insert((issue.namespace().to_owned(), issue.name().to_owned()));
+                found.insert((incident.namespace().to_owned(), incident.name().to_owned()));
             }
             for it in workloads {
-                let part = parts::name(issue, &ResourceRef::new(&it.kind, &it.namespace, &it.name));
+                let part = parts::name_under(incident.uid(), &ResourceRef::new(&it.kind, &it.namespace, &it.name));
                 found.insert((it.namespace, part));
             }
         }
@@ -168,19 +159,14 @@ impl ApiRequest {
 }
 
 /// Returns the search text of an incident, with its title in the language of the page.
-pub(super) fn searched_text(row: &Row<Issue>, language: Language) -> Cow<'_, str> {
+pub(super) fn searched_text(row: IncidentRow<'_>, language: Language) -> Cow<'_, str> {
     if language == Language::English {
         return row.text().into();
     }
-    match cause_in_title(&row.object).and_then(|cause| searched_translation(cause, language)) {
+    match cause_in_title(row.incident()).and_then(|cause| searched_translation(cause, language)) {
         Some(translation) => format!("{}{translation}\n", row.text()).into(),
         None => row.text().into(),
     }
-}
-
-/// Returns the second part of a title such as "checkout: out of memory".
-fn cause_in_title(issue: &Issue) -> Option<&str> {
-    Some(issue.spec.description.split_once(": ")?.1)
 }
 
 /// A log pattern can give an incident another title than that of its cause. Both count, in any
@@ -194,9 +180,9 @@ fn incidents_with_cause<'a>(snapshot: &'a Snapshot, titles: &Names) -> Vec<&'a R
         all.any(|title| titles.contains(&title.to_lowercase()))
     };
     let causes = Vec::from_iter(Cause::ALL.iter().filter(|it| is_wanted(it.title())).map(|it| it.name()));
-    let rows = snapshot.table::<Issue>().iter().filter(|row| {
-        origin::cause(&row.object)
-            .is_some_and(|cause| causes.contains(&cause) || cause_in_title(&row.object).is_some_and(is_wanted))
+    let rows = snapshot.incidents().iter().filter(|row| {
+        (row.incident().cause())
+            .is_some_and(|cause| causes.contains(&cause) || cause_in_title(row.incident()).is_some_and(is_wanted))
     });
     rows.map(|row| row.key()).collect()
 }
@@ -219,12 +205,14 @@ fn addresses(kind: Kind, keys: Vec<&RowKey>) -> BTreeSet<Address> {
 }
 
 /// Returns the workloads of a shared incident, and none for other incidents.
-pub(super) fn members_of(snapshot: &Snapshot, issue: &Issue) -> Vec<IncidentMember> {
-    if !members::is_shared(issue) {
-        return Vec::new();
+pub(super) fn members_of(snapshot: &Snapshot, incident: AnyIncident<'_>) -> Vec<IncidentMember> {
+    match incident {
+        _ if !incident.is_shared() => Vec::new(),
+        AnyIncident::Stored(issue) => {
+            (snapshot.insight_of(issue)).map_or(Vec::new(), |insight| report::stored(insight).members)
+        }
+        AnyIncident::Share(_) => redaction::members(incident.members(None), snapshot.scope()),
     }
-    let insight = snapshot.get::<AIInsight>(issue.namespace(), &report::insight_name(issue));
-    insight.map(|it| report::stored(it).members).unwrap_or_default()
 }
 
 fn rows_of_incidents<'a, K: Indexed>(
@@ -248,10 +236,10 @@ fn incidents_about<'a>(snapshot: &'a Snapshot, filter: &str, values: &Names) -> 
         "owner" => member.owner.as_ref().is_some_and(|owner| values.contains(owner)),
         _ => values.contains(&member.resource.name),
     };
-    let rows = snapshot.table::<Issue>().marked(&[Mark::AboutOthers]).filter(|row| {
-        let namespace = &row.object.spec.resource.namespace;
-        (filter == "namespace" && namespace != row.namespace() && values.contains(namespace))
-            || members_of(snapshot, &row.object).iter().any(has_value)
+    let rows = snapshot.incidents().marked(&[Mark::AboutOthers]).filter(|row| {
+        let namespace = &row.incident().subject().namespace;
+        (filter == "namespace" && **namespace != *row.key().namespace && values.contains(namespace))
+            || members_of(snapshot, row.incident()).iter().any(has_value)
     });
     rows.map(|row| row.key()).collect()
 }

@@ -25,13 +25,14 @@ use opsdeck_domain::{
     formats::text::shorten,
     incidents::{
         alerts,
-        evidence::{measure::NO_DATA, redaction, report},
+        evidence::{measure::NO_DATA, report},
     },
     postmortem::story,
+    shares::AnyIncident,
 };
 use opsdeck_resources::{AIInsight, ApprovalRequest, Issue, Kind, PostMortem};
 use opsdeck_store::{
-    catalog::{Indexed, Row, Snapshot},
+    catalog::{IncidentRow, Indexed, Row, Snapshot},
     json,
 };
 use serde::Serialize;
@@ -92,6 +93,18 @@ impl ApiRequest {
         self.with_incident_of_part(snapshot, row, self.translated_item(snapshot, row))
     }
 
+    /// Like [`Self::listed_item`], for an incident or a share.
+    pub(super) fn incident_item(&self, snapshot: &Snapshot, row: IncidentRow<'_>) -> Bytes {
+        if !self.wants_portuguese() {
+            return row.item().clone();
+        }
+        let item = self.translated(|| match row {
+            IncidentRow::Stored(row) => snapshot.item(&**row.stored(), self.now),
+            IncidentRow::Share(row) => snapshot.share_item(&row.object, self.now),
+        });
+        (self.translate_cause(snapshot, row.incident(), &item)).map_or(item, Into::into)
+    }
+
     fn translated_item<K: Indexed>(&self, snapshot: &Snapshot, row: &Row<K>) -> Bytes {
         if !self.translates(K::KIND) {
             return row.item.clone();
@@ -99,7 +112,6 @@ impl ApiRequest {
         let item = self.translated(|| snapshot.item(&**row.stored(), self.now));
         let (namespace, name) = (row.namespace(), row.name());
         let completed = match K::KIND {
-            Kind::Issue => self.translate_cause(snapshot, namespace, name, &item),
             Kind::AIInsight => translate_insight(snapshot, &item),
             Kind::ApprovalRequest => translate_drill_effect(snapshot.get(namespace, name), &item),
             Kind::PostMortem => translate_postmortem(snapshot.get(namespace, name), &item),
@@ -158,12 +170,13 @@ impl ApiRequest {
     }
 
     /// The slots of a report are read only here, because the rows of all incidents would need them.
-    fn translate_cause(&self, snapshot: &Snapshot, namespace: &str, name: &str, item: &[u8]) -> Option<Vec<u8>> {
-        let issue = snapshot.table::<Issue>().get(namespace, name)?.stored();
-        let insights = snapshot.table::<AIInsight>();
-        let insight = Some(&**insights.get(namespace, &report::insight_name(issue))?.stored());
-        let cause = masked(&redaction::report(issue, insight, &self.scope()).cause);
-        let cause = in_portuguese(&report::phrases(issue, insight).get(&cause));
+    fn translate_cause(&self, snapshot: &Snapshot, incident: AnyIncident<'_>, item: &[u8]) -> Option<Vec<u8>> {
+        let insight = snapshot.unredacted_insight_of(incident);
+        if insight.is_none() && incident.stored().is_some() {
+            return None;
+        }
+        let cause = masked(&incident.report(insight, &self.scope()).cause);
+        let cause = in_portuguese(&incident.phrases(insight).get(&cause));
         let mut item: Value = serde_json::from_slice(item).ok()?;
         *item.get_mut("causeSummary")? = shorten(&cause, MAX_SUMMARY_CHARS).into();
         Some(json::to_masked_bytes(&item))

@@ -12,6 +12,7 @@ use opsdeck_domain::postmortem::{
     content::Facts,
     writing::{PostMortemWrite, next_write},
 };
+use opsdeck_domain::shares::AnyIncident;
 use opsdeck_resources::{ActionType, Issue, PlanState, PostMortem, RemediationPlan, Verb};
 use opsdeck_testkit::{
     client,
@@ -40,7 +41,7 @@ fn write_for(issue: &Issue, plan: Option<&RemediationPlan>, stored: Option<&Post
     let facts = Facts {
         sources: Sources {
             plans,
-            ..Sources::new(issue, Scope::Namespaces(vec!["shop".into()]))
+            ..Sources::new(AnyIncident::Stored(issue), Scope::Namespaces(vec!["shop".into()]))
         },
         cluster: "prod",
         evidence: "FATAL no heap".into(),
@@ -112,7 +113,7 @@ fn report_of_terminal_is_marked_unverified() {
     let facts = Facts {
         sources: Sources {
             audit: vec![&event],
-            ..Sources::new(&issue, Scope::Namespaces(vec!["shop".into()]))
+            ..Sources::new(AnyIncident::Stored(&issue), Scope::Namespaces(vec!["shop".into()]))
         },
         cluster: "prod",
         evidence: String::new(),
@@ -335,7 +336,7 @@ fn facts(sources: Sources<'_>) -> Facts<'_> {
 #[tokio::test]
 async fn postmortem_links_its_tracker_issue() {
     let (issue, url) = (resolved(&incident()), "https://git.example/shop/checkout/issues/7");
-    let mut sources = Sources::new(&issue, Scope::Cluster);
+    let mut sources = Sources::new(AnyIncident::Stored(&issue), Scope::Cluster);
     sources.tracker_issue = Some(opsdeck_api::tracker::TrackerIssue {
         number: 7,
         url: url.into(),
@@ -359,7 +360,7 @@ async fn postmortem_links_its_tracker_issue() {
 fn full_postmortem_counts_omitted_events() {
     let issue = resolved(&incident());
     let plans = vec![applied(ActionType::RollbackDeployment, PlanState::Completed); 600];
-    let mut sources = Sources::new(&issue, Scope::Cluster);
+    let mut sources = Sources::new(AnyIncident::Stored(&issue), Scope::Cluster);
     sources.plans = plans.iter().collect();
     let all = opsdeck_domain::history::events(&sources).len();
     let own = postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
@@ -382,7 +383,7 @@ fn comment_keeps_timeline_of_earlier_release() {
     ];
     let mut old = json!(*postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck"));
     old["status"] = json!({"state": "Open", "timeline": timeline});
-    let facts = facts(Sources::new(&issue, Scope::Cluster));
+    let facts = facts(Sources::new(AnyIncident::Stored(&issue), Scope::Cluster));
     let updated = written(&facts, &serde_json::from_value(old).unwrap());
     timeline.push(json!({"timestamp": "2026-09-23T13:00:00Z", "type": "commented", "detail": "bo: New"}));
     assert_eq!(json!(updated)["status"]["timeline"], json!(timeline));

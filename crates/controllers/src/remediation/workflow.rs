@@ -16,7 +16,7 @@ use opsdeck_api::{
     access::Scope,
     controller::ControllerState,
     fix::{Fix, IncidentFixes, ProposalBody, Suggester},
-    member::{IncidentMember, is_share},
+    member::IncidentMember,
     phrase,
 };
 use opsdeck_cluster::executor::Executor;
@@ -32,11 +32,8 @@ use opsdeck_domain::{
         remarks::{Opinion, QuoteRights},
         reported, view,
     },
-    incidents::{
-        evidence::{members, redaction},
-        explanations,
-        record::responses,
-    },
+    incidents::{evidence::redaction, explanations, record::responses},
+    shares::{AnyIncident, TeamShare},
 };
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Invalid, Issue, RemediationPlan, Runbook, Typed as _, moment};
 use opsdeck_store::{
@@ -112,18 +109,6 @@ impl Workflow<'_> {
         let merged = responses::merged_into(issue, snapshot.believed_issues_with(&[Mark::Merged]));
         let is_of_part = |plan: &&Plan| parts::is_listed_by(&plan.record, issue, &merged);
         ordered.extend(plans.iter().rev().filter(is_of_part));
-        if is_share(issue.name()) {
-            let all = plans
-                .iter()
-                .rev()
-                .filter(|plan| plan.object.namespace() == issue.namespace());
-            let members = members::stored(snapshot.insight_of(issue));
-            let own = all.filter(|plan| members.iter().any(|member| is_for(plan, member)));
-            return IncidentFixes {
-                items: own.map(|plan| self.show(plan)).collect(),
-                ..IncidentFixes::default()
-            };
-        }
         ordered.sort_by_key(|Plan { record, .. }| {
             let leads = record.is_revert() && (!record.has_ended() || record.state() == FixState::Fixed);
             (!record.is_running(), !leads)
@@ -143,6 +128,20 @@ impl Workflow<'_> {
             runbooks: (incident.matching_runbooks().iter())
                 .map(|runbook| incident.runbook_name(runbook))
                 .collect(),
+        }
+    }
+
+    /// Returns the fixes for the workloads of a share, newest first.
+    pub async fn list_of_share(&self, share: &TeamShare) -> IncidentFixes {
+        self.store.try_refresh().await;
+        let (plans, share) = (self.store.plans(&self.snapshot()), AnyIncident::Share(share));
+        let members = share.members(None);
+        let own = plans.iter().rev().filter(|plan| {
+            plan.object.namespace() == share.namespace() && members.iter().any(|member| is_for(plan, member))
+        });
+        IncidentFixes {
+            items: own.map(|plan| self.show(plan)).collect(),
+            ..IncidentFixes::default()
         }
     }
 

@@ -91,8 +91,8 @@ pub async fn write_sample_history(
     for issue in critical {
         let before = catalog.snapshot();
         let paged = before.get::<Issue>(issue.namespace(), issue.name()).unwrap_or(issue);
-        let end = resolved_at(issue).unwrap_or(present.time);
-        write_postmortem(catalog, &writer, paged, cluster_name, end, end).await?;
+        let end = resolved_at(issue.into()).unwrap_or(present.time);
+        write_postmortem(catalog, &writer, paged.into(), cluster_name, end, end).await?;
         let backdated = new_objects::<PostMortem>(&before, &catalog.snapshot(), end);
         store.load(backdated).await?;
     }

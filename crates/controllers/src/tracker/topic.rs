@@ -5,20 +5,15 @@ use super::{
     text::{self, Facts},
 };
 use opsdeck_api::{
-    ResourceRef,
-    access::Scope,
-    diagnosis::IncidentDiagnosis,
-    incident::{CommentKind, NUMBER_LABEL},
-    stored_log::IncidentLog,
+    ResourceRef, access::Scope, diagnosis::IncidentDiagnosis, incident::CommentKind, stored_log::IncidentLog,
 };
-use opsdeck_domain::incidents::record::annotations;
 use opsdeck_domain::{
-    incidents::evidence::{errors::read_traces, redaction, report::insight_name},
+    incidents::{evidence::errors::read_traces, record::incident::Incident},
     masking::Credentials,
     postmortem::tracker::Subject,
 };
-use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
-use opsdeck_store::catalog::Snapshot;
+use opsdeck_resources::moment;
+use opsdeck_store::catalog::{IncidentRow, Snapshot};
 use std::sync::Arc;
 
 /// An incident or a follow-up, as the caller may see it.
@@ -28,7 +23,7 @@ pub struct Topic<K> {
     /// Empty for an incident.
     pub follow_up: String,
     /// None if the incident of a post-mortem is deleted.
-    pub incident: Option<Issue>,
+    pub incident: Option<Incident>,
     pub target: Target,
     pub report: IncidentDiagnosis,
 }
@@ -60,20 +55,16 @@ impl<K: Subject> Topic<K> {
         target: Target,
     ) -> Self {
         let namespace = object.namespace();
-        let row = snapshot.table::<Issue>().get(namespace, incident);
-        let report = row.map(|row| {
-            let insight = snapshot
-                .table::<AIInsight>()
-                .get(namespace, &insight_name(row.stored()));
-            redaction::report(row.stored(), insight.map(|it| &**it.stored()), scope)
-        });
+        let row = snapshot.incidents().get(namespace, incident);
+        let incident = row.map(IncidentRow::incident);
+        let report = incident.map(|incident| incident.report(snapshot.unredacted_insight_of(incident), scope));
         let mut report = report.unwrap_or_default();
         // The readers of one team's repository must not get the logs of other teams.
         let home = &target.workload.namespace;
         report.retain_logs(|log| home.is_empty() || log.namespace == *home);
         read_traces(&mut report);
         Self {
-            incident: row.map(|row| Issue::clone(&row.object)),
+            incident: incident.map(|incident| incident.typed(incident.created())),
             report,
             object,
             follow_up,
@@ -100,7 +91,7 @@ impl<K: Subject> Topic<K> {
         summary.extend(self.incident.iter().flat_map(describe));
         let page = format!("{}/{}/{}", K::info().page, self.object.namespace(), self.object.name());
         let link = dashboard_url.map(|url| format!("{url}{page}"));
-        let comments = self.incident.iter().flat_map(annotations::comments);
+        let comments = self.incident.iter().flat_map(|incident| &incident.responses.comments);
         // A coding agent can take the issue as its task, and commenters have no say in the repository.
         let comments = comments.filter(|it| it.kind != CommentKind::Commenter);
         let notes: Vec<_> = comments.rev().map(|it| format!("{}: {}", it.by, it.text)).collect();
@@ -120,15 +111,13 @@ impl<K: Subject> Topic<K> {
     }
 }
 
-fn describe(issue: &Issue) -> Vec<String> {
-    let number = issue.label(NUMBER_LABEL).unwrap_or(issue.name());
-    let mut lines = vec![format!(
-        "Incident: {number}, {}: {}",
-        issue.spec.severity, issue.spec.description
-    )];
-    if let Some(status) = &issue.status {
-        lines.extend(status.detected_at.map(|at| format!("Began:    {}", moment::format(at))));
-        lines.extend(status.resolved_at.map(|at| format!("Resolved: {}", moment::format(at))));
-    }
+fn describe(incident: &Incident) -> Vec<String> {
+    let number = incident.number.as_ref().unwrap_or(&incident.name);
+    let mut lines = vec![
+        format!("Incident: {number}, {}: {}", incident.severity, incident.description),
+        format!("Began:    {}", moment::format(incident.outage.began_at)),
+    ];
+    let resolution = incident.state.closure().filter(|closure| closure.ending.is_some());
+    lines.extend(resolution.map(|closure| format!("Resolved: {}", moment::format(closure.at))));
     lines
 }

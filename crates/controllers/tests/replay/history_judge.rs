@@ -16,15 +16,12 @@ use opsdeck_api::{
     access::Scope,
     history::{FixStep, Happening, IncidentEvent},
     incident::{IncidentItem, Stage},
-    member::is_share,
 };
 use opsdeck_domain::{
     history,
-    incidents::{
-        evidence::{members, report},
-        record::status::is_open,
-    },
+    incidents::{evidence::report, record::status::is_open},
     postmortem::{story, writing},
+    shares::AnyIncident,
 };
 use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
 use opsdeck_store::{
@@ -100,7 +97,11 @@ impl HistoryJudge {
     /// A vote belongs to the open incident of its workload, or else to the group with that member.
     pub(super) fn add_vote(&mut self, snapshot: &Snapshot, object: &str, does: Does, at: Timestamp) {
         let open = snapshot.objects::<Issue>().filter(|issue| is_open(issue));
-        let showing = open.filter(|issue| workloads(snapshot, issue).iter().any(|name| name == object));
+        let showing = open.filter(|issue| {
+            workloads(snapshot, AnyIncident::Stored(issue))
+                .iter()
+                .any(|name| name == object)
+        });
         let issue = showing.min_by_key(|issue| object_of(issue) != object);
         self.steps.push(Played {
             at,
@@ -146,7 +147,7 @@ impl HistoryJudge {
                 continue;
             };
             // An incident in memory can have no post-mortem.
-            if write_postmortem(catalog, &writer, issue, "replay", Timestamp::UNIX_EPOCH, now)
+            if write_postmortem(catalog, &writer, issue.into(), "replay", Timestamp::UNIX_EPOCH, now)
                 .await
                 .is_err()
             {
@@ -154,7 +155,7 @@ impl HistoryJudge {
             }
             if let Some(postmortem) = catalog
                 .snapshot()
-                .get::<PostMortem>(issue.namespace(), &writing::name(issue))
+                .get::<PostMortem>(issue.namespace(), &writing::name(issue.into()))
             {
                 let mut events = story::events(postmortem);
                 defects.change_postmortem(&mut events);
@@ -196,15 +197,16 @@ impl HistoryJudge {
         let mut views = Vec::new();
         for scope in teams.chain([Scope::Cluster]) {
             let snapshot = catalog.snapshot_of(scope.clone());
-            for row in snapshot.table::<Issue>().iter() {
-                if scope != Scope::Cluster && !is_share(row.name()) {
+            for row in snapshot.incidents().iter() {
+                let incident = row.incident();
+                if scope != Scope::Cluster && incident.stored().is_some() {
                     continue;
                 }
                 let mut view = View {
-                    uid: row.object.metadata.uid.clone(),
-                    item: serde_json::from_slice(&row.item).unwrap(),
-                    events: history::events(&sources(&snapshot, &row.object, scope.clone())),
-                    workloads: workloads(&snapshot, &row.object),
+                    uid: Some(incident.uid().to_owned()),
+                    item: serde_json::from_slice(row.item()).unwrap(),
+                    events: history::events(&sources(&snapshot, incident, scope.clone())),
+                    workloads: workloads(&snapshot, incident),
                 };
                 defects.change_view(&mut view);
                 views.push(view);
@@ -215,7 +217,7 @@ impl HistoryJudge {
 
     /// Invariant 14: a stored error never changes, and stays until its incident is deleted.
     fn check_errors(&mut self, snapshot: &Snapshot, defects: &Defects) -> Result<(), String> {
-        for issue in snapshot.objects::<Issue>().filter(|issue| !is_share(issue.name())) {
+        for issue in snapshot.objects::<Issue>() {
             let Some(insight) = snapshot.insight_of(issue) else {
                 continue;
             };
@@ -388,11 +390,11 @@ impl Played {
     }
 }
 
-fn workloads(snapshot: &Snapshot, issue: &Issue) -> Vec<String> {
-    if !members::is_shared(issue) {
-        return vec![object_of(issue)];
+fn workloads(snapshot: &Snapshot, incident: AnyIncident<'_>) -> Vec<String> {
+    if !incident.is_shared() {
+        return Vec::from_iter(incident.source_issue().map(object_of));
     }
-    let members = members::stored(snapshot.insight_of(issue)).into_iter();
+    let members = incident.members(snapshot.unredacted_insight_of(incident)).into_iter();
     members
         .map(|member| object_name(&member.resource.namespace, &member.resource.name))
         .collect()

@@ -251,6 +251,11 @@ fn reference(root: &Issue, finding: &Finding) -> IncidentRef {
 
 /// Returns the name under which a workload has its fixes while a shared incident stands for it.
 pub fn name(root: &Issue, workload: &ResourceRef) -> String {
-    let identity = [uid(root), &workload.kind, &workload.namespace, &workload.name];
+    name_under(uid(root), workload)
+}
+
+/// Like [`name`], for the UID of the incident.
+pub fn name_under(root: &str, workload: &ResourceRef) -> String {
+    let identity = [root, &workload.kind, &workload.namespace, &workload.name];
     issue_name(&format!("{PART_PREFIX}{}", workload.name), &identity)
 }

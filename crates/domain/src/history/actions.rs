@@ -8,7 +8,7 @@ use super::{Draft, end_of_second};
 use crate::{
     access::audit::AuditAction,
     fixes::reported,
-    incidents::record::{annotations, ending::Ending, incident::Incident, origin, state::Closure},
+    incidents::record::{ending::Ending, incident::Incident, state::Closure},
     masking,
     storage::object::MANAGER,
 };
@@ -19,29 +19,29 @@ use opsdeck_api::{
     code_fix::CodeFixState,
     history::{CodeFixStep, EventActor, Happening, IncidentEvent, JoinedIncident, ModelStep, PostMortemStep},
 };
-use opsdeck_resources::{AuditEvent, Issue, Kind, StringMap, Typed as _, moment, phrases};
+use opsdeck_resources::{AuditEvent, Kind, StringMap, Typed as _, moment, phrases};
 use std::mem::discriminant;
 
-pub(super) fn add_own(draft: &mut Draft, issue: &Issue, incident: &Incident, audit: &[&AuditEvent]) {
+pub(super) fn add_own(draft: &mut Draft, incident: &Incident, audit: &[&AuditEvent]) {
     let mut own = Draft::default();
     // A deleted incident can have had the same name.
-    let start = incident.outage.began_at.min(issue.created_or_zero());
+    let start = incident.outage.began_at.min(incident.created_at);
     let mut audit: Vec<_> = audit.iter().map(|event| (time(event), *event)).collect();
     audit.sort_by_key(|(at, _)| *at);
     for (at, event) in audit.into_iter().filter(|(at, _)| at.as_second() >= start.as_second()) {
         add_audited(&mut own, at, event);
     }
-    add_unaudited(&mut own, issue, incident);
+    add_unaudited(&mut own, incident);
     if let Some(closure) = incident.state.closure() {
-        add_closure(&mut own, issue, closure);
+        add_closure(&mut own, closure, incident.resolution.clone());
     }
     draft.0.append(&mut own.0);
 }
 
 /// Adds the moment at which an incident has joined, and what people had done about it.
-pub(super) fn add_joined(draft: &mut Draft, issue: &Issue, audit: &[&AuditEvent]) {
-    let (incident, mut own) = (Incident::of(issue, issue.created_or_zero()), Draft::default());
-    add_own(&mut own, issue, &incident, audit);
+pub(super) fn add_joined(draft: &mut Draft, incident: &Incident, audit: &[&AuditEvent]) {
+    let mut own = Draft::default();
+    add_own(&mut own, incident, audit);
     own.0
         .retain(|(_, event)| event.is_by_person() || event.kind == Happening::FixReported);
     if let Some(closure) = incident.state.closure() {
@@ -168,7 +168,7 @@ fn happening(action: AuditAction, details: &StringMap, is_about_issue: bool) -> 
     })
 }
 
-fn add_unaudited(draft: &mut Draft, issue: &Issue, incident: &Incident) {
+fn add_unaudited(draft: &mut Draft, incident: &Incident) {
     let audited: Vec<_> = draft
         .0
         .iter()
@@ -188,11 +188,10 @@ fn add_unaudited(draft: &mut Draft, issue: &Issue, incident: &Incident) {
         }
     };
     let responses = &incident.responses;
-    if origin::is_declared(issue) {
+    if incident.is_declared {
         add(Some(incident.outage.began_at), None, Happening::Declared, "");
     }
-    // The acknowledgement of an earlier outage no longer counts, but it has happened.
-    if let Some(act) = annotations::acknowledgement(issue) {
+    if let Some(act) = &responses.last_acknowledgement {
         add(act.at, act.by.as_deref(), Happening::Acknowledged, "");
     }
     if let Some(assignment) = &responses.assignment {
@@ -231,7 +230,7 @@ fn add_unaudited(draft: &mut Draft, issue: &Issue, incident: &Incident) {
 }
 
 /// Adds the present ending, unless the audit log ends with one. Their times can differ.
-fn add_closure(draft: &mut Draft, issue: &Issue, closure: &Closure) {
+fn add_closure(draft: &mut Draft, closure: &Closure, resolution: Phrase) {
     let is_about_state =
         |kind: &Happening| matches!(kind, Happening::Resolved | Happening::Dismissed | Happening::Reopened);
     let changes = draft.0.iter().filter(|(_, event)| is_about_state(&event.kind));
@@ -256,14 +255,7 @@ fn add_closure(draft: &mut Draft, issue: &Issue, closure: &Closure) {
         }
         Some(_) => (EventActor::OPSDECK, Happening::Resolved),
     };
-    let resolution = issue.status.as_ref().map(|status| status.resolution.clone());
-    add_with_words(
-        draft,
-        end_of_second(closure.at),
-        actor,
-        kind,
-        resolution.unwrap_or_default(),
-    );
+    add_with_words(draft, end_of_second(closure.at), actor, kind, resolution);
 }
 
 /// Only the words of a controller are translated, and limited to the reader's namespaces.

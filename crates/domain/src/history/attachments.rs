@@ -1,10 +1,7 @@
 //! The events of the documents about an incident: analyses, its tracker issue and its post-mortem.
 
 use super::{Draft, Sources, end_of_second};
-use crate::{
-    incidents::record::{incident::Incident, origin},
-    storage::object::is_managed,
-};
+use crate::{incidents::record::incident::Incident, storage::object::is_managed};
 use opsdeck_api::{
     history::{EventActor, Happening, PostMortemStep},
     insight::{RULES_PROVIDER, stores_run},
@@ -19,7 +16,7 @@ pub(super) fn add_analyses(draft: &mut Draft, sources: &Sources<'_>) {
     for insight in &sources.insights {
         let (at, model) = match insight.spec.provider.as_str() {
             // The diagnosis updates its insight, so only the creation has a fixed time.
-            RULES_PROVIDER if origin::is_diagnosed(sources.issue) => (insight.created(), None),
+            RULES_PROVIDER if sources.incident.is_diagnosed() => (insight.created(), None),
             provider if provider == RULES_PROVIDER || stores_run(provider) => continue,
             _ => {
                 let at = insight.status.as_ref().and_then(|status| status.generated_at);

@@ -1,7 +1,7 @@
 //! The pages, reminders and messages about an incident.
 
 use super::{Draft, end_of_second};
-use crate::notifications::{reminder, view};
+use crate::notifications::{reminder, view::Deliveries};
 use opsdeck_api::{
     access::Scope,
     history::{EventActor, Happening},
@@ -9,14 +9,14 @@ use opsdeck_api::{
 };
 use opsdeck_resources::{Issue, moment};
 
-pub(super) fn add_pages(draft: &mut Draft, issue: &Issue) {
-    for (at, channel) in view::pages(issue) {
+pub(super) fn add_pages(draft: &mut Draft, deliveries: &Deliveries) {
+    for (at, channel) in deliveries.pages() {
         let channel = channel.to_string();
         draft.add(at, EventActor::OPSDECK, Happening::Paged { channel });
     }
 }
 
-pub(super) fn add_deliveries(draft: &mut Draft, issue: &Issue, scope: &Scope) {
+pub(super) fn add_reminders(draft: &mut Draft, issue: &Issue) {
     for reminder in reminder::progress(issue).reminders {
         let kind = match reminder.event {
             EventKind::SlaWarning => Happening::SlaAtRisk,
@@ -27,8 +27,11 @@ pub(super) fn add_deliveries(draft: &mut Draft, issue: &Issue, scope: &Scope) {
             draft.add(end_of_second(at), EventActor::OPSDECK, kind).detail = reminder.text;
         }
     }
+}
+
+pub(super) fn add_deliveries(draft: &mut Draft, deliveries: &Deliveries, scope: &Scope) {
     // A pending delivery still changes.
-    for delivery in view::deliveries(issue, scope) {
+    for delivery in deliveries.list(scope) {
         if let Some(at) = moment::parse(&delivery.at)
             && delivery.state != DeliveryState::Pending
         {

@@ -1,20 +1,14 @@
 //! The events of the workload: its changes, and the start and the end of each outage.
 
 use super::{Draft, Sources};
-use crate::{
-    incidents::{
-        evidence::{redaction, report},
-        record::{annotations, incident::Incident, origin},
-    },
-    storage::wire,
-};
+use crate::{incidents::record::incident::Incident, storage::wire};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     ResourceRef,
     history::{EventActor, Happening, IncidentEvent},
 };
 use opsdeck_diagnosis::FIELD_MANAGER;
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_resources::moment;
 
 /// The writes to one object within this time are one deploy.
 const DEPLOY_TIME: SignedDuration = SignedDuration::from_mins(1);
@@ -22,10 +16,10 @@ const DEPLOY_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// Adds the suspects, and the changes of the incident's own object. A report also lists changes of
 /// other objects that were only near in time.
 pub(super) fn add_changes(draft: &mut Draft, sources: &Sources<'_>) {
-    let subject = wire::resource(&sources.issue.spec.resource);
-    let phrases = report::phrases(sources.issue, sources.report);
+    let subject = wire::resource(sources.incident.subject());
+    let phrases = sources.incident.phrases(sources.report);
     let mut known: Vec<(Timestamp, &ResourceRef)> = Vec::new();
-    let changes = redaction::report(sources.issue, sources.report, &sources.scope).changes;
+    let changes = sources.incident.report(sources.report, &sources.scope).changes;
     for change in &changes {
         // A fix has events of its own.
         let is_own = change.resource == subject && change.manager.as_deref() != Some(FIELD_MANAGER);
@@ -55,35 +49,31 @@ pub(super) fn add_changes(draft: &mut Draft, sources: &Sources<'_>) {
     }
 }
 
-pub(super) fn add_starts(draft: &mut Draft, issue: &Issue, incident: &Incident) {
-    let (began_at, created_at) = (incident.outage.began_at, issue.created_or_zero());
+pub(super) fn add_starts(draft: &mut Draft, incident: &Incident) {
+    let (began_at, created_at) = (incident.outage.began_at, incident.created_at);
     if incident.cause.is_none() {
-        draft.add(
-            created_at,
-            EventActor::external(issue.spec.source.as_str()),
-            Happening::Detected,
-        );
-    } else if !origin::is_declared(issue) {
+        draft.add(created_at, EventActor::external(&incident.source), Happening::Detected);
+    } else if !incident.is_declared {
         draft.add(began_at, EventActor::OPSDECK, Happening::Started);
         // The workloads of a share can fail later than those that have opened the incident.
         draft.add(created_at.max(began_at), EventActor::OPSDECK, Happening::Detected);
     }
-    for (_, relapsed_at) in served_periods(issue, incident) {
+    for (_, relapsed_at) in served_periods(incident) {
         draft.add(*relapsed_at, EventActor::OPSDECK, Happening::Relapsed);
     }
 }
 
 /// Adds only what Opsdeck has seen. An outage also ends when a person closes its incident.
-pub(super) fn add_recoveries(draft: &mut Draft, issue: &Issue, incident: &Incident) {
-    let earlier = served_periods(issue, incident).iter().map(|(from, _)| *from);
-    for at in earlier.chain(annotations::recovered_at(issue)) {
+pub(super) fn add_recoveries(draft: &mut Draft, incident: &Incident) {
+    let earlier = served_periods(incident).iter().map(|(from, _)| *from);
+    for at in earlier.chain(incident.recovered_at) {
         draft.add(draft.after_operations(at), EventActor::OPSDECK, Happening::Recovered);
     }
 }
 
 /// For an incident that Opsdeck does not watch, these periods only tell when it was closed.
-fn served_periods<'a>(issue: &Issue, incident: &'a Incident) -> &'a [(Timestamp, Timestamp)] {
-    if incident.cause.is_none() || origin::is_declared(issue) {
+fn served_periods(incident: &Incident) -> &[(Timestamp, Timestamp)] {
+    if incident.cause.is_none() || incident.is_declared {
         return &[];
     }
     &incident.outage.served

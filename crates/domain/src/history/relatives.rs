@@ -2,23 +2,21 @@
 
 use crate::{
     fixes::parts,
-    incidents::{
-        evidence::report,
-        record::{impact::Impact, status},
-    },
+    incidents::record::{impact::Impact, status},
+    shares::AnyIncident,
 };
 use jiff::SignedDuration;
-use opsdeck_api::{ResourceRef, member::is_share};
-use opsdeck_resources::{AIInsight, Issue, Typed as _};
+use opsdeck_api::ResourceRef;
+use opsdeck_resources::AIInsight;
 
 /// An incident can join its root before the Issue of that root is stored.
 const MAX_LEAD: SignedDuration = SignedDuration::from_mins(5);
 
 /// Returns the workloads that an incident has affected.
-pub fn workloads(insight: Option<&AIInsight>) -> Vec<ResourceRef> {
-    let report = insight.map(report::stored).unwrap_or_default();
-    let mut workloads: Vec<_> = report.members.into_iter().map(|member| member.resource).collect();
-    for affected in report.affected {
+pub fn workloads<'a>(incident: AnyIncident<'a>, insight: Option<&'a AIInsight>) -> Vec<ResourceRef> {
+    let members = incident.members(insight).into_iter();
+    let mut workloads: Vec<_> = members.map(|member| member.resource).collect();
+    for affected in incident.whole_report(insight).affected {
         if !workloads.contains(&affected) {
             workloads.push(affected);
         }
@@ -28,15 +26,18 @@ pub fn workloads(insight: Option<&AIInsight>) -> Vec<ResourceRef> {
 
 /// Returns the candidates that have joined an incident or a share, and not an earlier incident of
 /// the same object.
-pub fn joined<'a>(root: &Issue, candidates: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issue> {
-    let id = match Impact::of(root).spread {
-        _ if is_share(root.name()) => root.spec.resource.name.clone(),
-        Some(spread) => spread.root,
-        None => return Vec::new(),
+pub fn joined<'a>(root: AnyIncident<'_>, candidates: impl Iterator<Item = AnyIncident<'a>>) -> Vec<AnyIncident<'a>> {
+    let id = match root.stored().map(|issue| Impact::of(issue).spread) {
+        None => root.subject().name.clone(),
+        Some(Some(spread)) => spread.root,
+        Some(None) => return Vec::new(),
     };
-    let has_joined = |issue: &&Issue| {
+    let has_joined = |candidate: &AnyIncident<'_>| {
+        let Some(issue) = candidate.source_issue() else {
+            return false;
+        };
         let is_during_root = status::closed_at(issue).is_some_and(|at| {
-            root.created_or_zero().duration_since(at) <= MAX_LEAD && status::closed_at(root).is_none_or(|end| at <= end)
+            root.created().duration_since(at) <= MAX_LEAD && root.closed_at().is_none_or(|end| at <= end)
         });
         is_during_root && Impact::of(issue).merge.is_some_and(|merge| merge.root == id)
     };
@@ -44,7 +45,7 @@ pub fn joined<'a>(root: &Issue, candidates: impl Iterator<Item = &'a Issue>) -> 
 }
 
 /// Returns the name under which a workload of a shared incident has its fixes.
-pub fn part_name(root: &Issue, workload: &ResourceRef) -> String {
+pub fn part_name(root: AnyIncident<'_>, workload: &ResourceRef) -> String {
     let ResourceRef { kind, namespace, name } = workload;
-    parts::name(root, &opsdeck_diagnosis::ResourceRef::new(kind, namespace, name))
+    parts::name_under(root.uid(), &opsdeck_diagnosis::ResourceRef::new(kind, namespace, name))
 }

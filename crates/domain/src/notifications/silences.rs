@@ -7,11 +7,10 @@
 mod facts;
 pub mod history;
 pub mod request;
-mod selection;
 pub mod stored;
 
 pub use facts::Facts;
-pub use selection::{add_covers, matches};
+pub(crate) use facts::reference;
 
 use super::record::{DeliveryRecord, Phase, Seen};
 use crate::{
@@ -124,8 +123,8 @@ impl Silences {
         (needs_labels && now < deadline).then_some(deadline)
     }
 
-    fn on_object(&self, object: &ResourceRef, cause: Option<&str>, now: Timestamp) -> Effect {
-        self.effect(|it| names(it, object, cause) && self.has_labels(it, object), now)
+    pub(crate) fn on_object(&self, object: &ResourceRef, cause: Option<&str>, now: Timestamp) -> Effect {
+        self.effect(|silence| self.selects(silence, object, cause), now)
     }
 
     fn effect(&self, selects: impl Fn(&Silence) -> bool, now: Timestamp) -> Effect {
@@ -163,12 +162,17 @@ impl Silences {
         effect
     }
 
-    fn selects_issue(&self, silence: &Silence, issue: &Issue, assumes_labels: bool) -> bool {
+    pub(crate) fn selects_issue(&self, silence: &Silence, issue: &Issue, assumes_labels: bool) -> bool {
         let object = &issue.spec.resource;
         // A person who declares an incident wants others to know.
         names(silence, object, origin::cause(issue))
             && !origin::is_declared(issue)
             && (assumes_labels || self.has_labels(silence, object) || has_alert_labels(silence, issue))
+    }
+
+    /// Returns whether a silence selects an object, whatever its period.
+    pub(crate) fn selects(&self, silence: &Silence, object: &ResourceRef, cause: Option<&str>) -> bool {
+        names(silence, object, cause) && self.has_labels(silence, object)
     }
 
     fn has_labels(&self, silence: &Silence, object: &ResourceRef) -> bool {

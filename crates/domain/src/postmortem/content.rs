@@ -8,22 +8,17 @@ use crate::{
         text::{clean, shorten},
     },
     history::Sources,
-    incidents::{
-        evidence::{members, redaction, report},
-        record::incident::Incident,
-    },
+    incidents::{evidence::redaction, record::incident::Incident},
     masking,
-    storage::wire,
+    shares::AnyIncident,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
-    Phrase, Phrases, ResourceRef, diagnosis::IncidentDiagnosis, history::IncidentEvent, incident::NUMBER_LABEL,
-    member::IncidentMember, phrase,
+    Phrase, Phrases, ResourceRef, diagnosis::IncidentDiagnosis, history::IncidentEvent, member::IncidentMember, phrase,
 };
 use opsdeck_diagnosis::{Cause, Signal};
 use opsdeck_resources::{
-    Issue, PostMortem, RemediationPlan, Typed as _, moment, post_mortem::ExecutedAction,
-    remediation_plan::RemediationPlanStatus,
+    PostMortem, RemediationPlan, moment, post_mortem::ExecutedAction, remediation_plan::RemediationPlanStatus,
 };
 use serde_json::{Value, json};
 
@@ -61,7 +56,7 @@ impl<'a> Facts<'a> {
 
     /// Returns the description of the incident, without a full stop.
     pub(super) fn problem(&self) -> Phrase {
-        let description = &self.sources.issue.spec.description;
+        let description = self.sources.incident.description();
         description.edited(|text| text.trim_end_matches('.').to_owned())
     }
 
@@ -87,12 +82,15 @@ pub(super) fn status(
     stored: &PostMortem,
     now: Timestamp,
 ) -> (Value, Vec<Phrase>) {
-    let Sources {
-        issue, report: insight, ..
-    } = facts.sources;
-    let (incident, report) = (Incident::of(issue, now), report::of(issue, insight));
+    let (any, insight) = (facts.sources.incident, facts.sources.report);
+    let report = match any {
+        AnyIncident::Stored(_) => any.whole_report(insight),
+        // The team can read its post-mortem with kubectl, which redacts nothing.
+        AnyIncident::Share(_) => any.report(insight, &facts.sources.scope),
+    };
+    let incident = any.typed(now);
     let summary = summary::paragraphs(facts, &incident, events);
-    let cause = root_cause(issue, &incident, &report, &report::phrases(issue, insight));
+    let cause = root_cause(&incident, &report, &any.phrases(insight));
     let impact = impact(facts, &incident, &report);
     let join =
         |sentences: &Vec<Phrase>, separator| Vec::from_iter(sentences.iter().map(Phrase::as_str)).join(separator);
@@ -125,23 +123,20 @@ pub(super) fn status(
 }
 
 /// Returns a title such as `INC-20260923-001 · checkout: Out of memory`.
-pub fn title(issue: &Issue) -> String {
-    let description = issue.spec.description.lines().next().filter(|line| !line.is_empty());
-    let parts = issue
-        .label(NUMBER_LABEL)
-        .into_iter()
-        .chain(description.or(Some(issue.name())));
+pub fn title(incident: AnyIncident<'_>) -> String {
+    let description = incident.description().lines().next().filter(|line| !line.is_empty());
+    let parts = (incident.number().into_iter()).chain(description.or(Some(incident.name())));
     shorten(&clean(&parts.collect::<Vec<_>>().join(" · ")), MAX_TITLE_CHARS)
 }
 
 /// Returns `OBJECT, SUMMARY (by MANAGER)`.
 pub(super) fn describe_change(
-    subject: &opsdeck_resources::ResourceRef,
+    subject: &ResourceRef,
     object: &ResourceRef,
     summary: &Phrase,
     manager: Option<&str>,
 ) -> Phrase {
-    let object = label(&wire::resource(subject), object);
+    let object = label(subject, object);
     match manager {
         Some(manager) => phrase!("{}, {} (by {})", object, summary, manager),
         None => phrase!("{}, {}", object, summary),
@@ -154,13 +149,13 @@ fn label(subject: &ResourceRef, object: &ResourceRef) -> String {
 }
 
 /// Returns the lines of the cause. A report also lists changes that were only near in time.
-fn root_cause(issue: &Issue, incident: &Incident, report: &IncidentDiagnosis, phrases: &Phrases) -> Vec<Phrase> {
+fn root_cause(incident: &Incident, report: &IncidentDiagnosis, phrases: &Phrases) -> Vec<Phrase> {
     let correction = incident.responses.correction.as_ref();
     let mut stated =
         correction.and_then(|correction| Some(phrase!("{} (stated by {})", correction.cause.as_ref()?, correction.by)));
     // The title of a team's rule is the cause in the words of its author.
     if stated.is_none() && incident.cause.as_deref() == Some(Cause::TeamRuleMatched.name()) {
-        stated = Some(Phrase::verbatim(&issue.spec.description));
+        stated = Some(Phrase::verbatim(&incident.description));
     }
     let mut lines = match (stated, report.cause.as_str()) {
         (Some(stated), "") => vec![stated],
@@ -173,7 +168,7 @@ fn root_cause(issue: &Issue, incident: &Incident, report: &IncidentDiagnosis, ph
         let (summary, manager) = (phrases.get(&change.summary), change.manager.as_deref());
         lines.push(phrase!(
             "Changed: {}",
-            describe_change(&issue.spec.resource, &change.resource, &summary, manager)
+            describe_change(&incident.subject, &change.resource, &summary, manager)
         ));
     }
     lines.extend(report.unread.iter().map(|kind| Phrase::from(kind.line())));
@@ -182,7 +177,8 @@ fn root_cause(issue: &Issue, incident: &Incident, report: &IncidentDiagnosis, ph
 
 fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) -> Vec<Phrase> {
     let subject = &incident.subject;
-    let members = redaction::members(members::stored(facts.sources.report), &facts.sources.scope);
+    let all_members = facts.sources.incident.members(facts.sources.report);
+    let members = redaction::members(all_members.clone(), &facts.sources.scope);
     let is_group = subject.is_group() && !members.is_empty();
     let mut sentences = vec![if is_group {
         let names = members
@@ -212,9 +208,9 @@ fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) ->
             replicas.desired
         ));
     }
-    sentences.extend(worst_figures(facts.sources.issue, report));
+    sentences.extend(worst_figures(subject, report));
     let is_foreign = |member: &&IncidentMember| member.resource.namespace != subject.namespace;
-    let foreign = members::stored(facts.sources.report).iter().filter(is_foreign).count();
+    let foreign = all_members.iter().filter(is_foreign).count();
     if !is_group && !subject.namespace.is_empty() {
         match foreign {
             0 => {}
@@ -231,9 +227,9 @@ fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) ->
 
 /// Returns a sentence for each signal that tells what users have lost. The graph of an incident
 /// has only the objects of its namespace.
-fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl Iterator<Item = Phrase> + 'a {
+fn worst_figures<'a>(subject: &'a ResourceRef, report: &'a IncidentDiagnosis) -> impl Iterator<Item = Phrase> + 'a {
     let all = report.graph.iter().flat_map(|graph| &graph.series);
-    let own = all.filter(|series| series.resource.namespace == issue.spec.resource.namespace);
+    let own = all.filter(|series| series.resource.namespace == subject.namespace);
     own.filter_map(|series| {
         let (signal, name) = (Signal::named(&series.signal)?, &series.resource.name);
         let (before, worst) = (series.before?.0, series.worst?.0);
@@ -317,7 +313,7 @@ mod tests {
             ..IncidentDiagnosis::default()
         };
         assert_eq!(
-            worst_figures(&incident(), &report).collect::<Vec<_>>(),
+            worst_figures(&crate::storage::wire::resource(&incident().spec.resource), &report).collect::<Vec<_>>(),
             [
                 "The ready replicas of checkout fell from 3 to 0.",
                 "Up to 91 % of the requests to web failed."

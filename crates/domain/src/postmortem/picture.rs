@@ -3,10 +3,6 @@
 use super::content::Facts;
 use crate::{
     fixes::earlier::certainty_after,
-    incidents::{
-        evidence::redaction,
-        record::{incident::Incident, origin},
-    },
     storage::{
         stored::{RecordKind, keys},
         wire,
@@ -18,24 +14,23 @@ use opsdeck_api::{
     incident::IncidentItem,
     postmortem::IncidentPicture,
 };
-use opsdeck_resources::{Typed as _, moment};
+use opsdeck_resources::moment;
 
 pub const RECORD: RecordKind<IncidentPicture> = RecordKind::new(keys::PICTURE, 1, 64_000);
 
 /// Leaves out other namespaces, because every reader of the post-mortem gets the picture.
 pub(super) fn of(facts: &Facts<'_>) -> Option<IncidentPicture> {
-    let issue = facts.sources.issue;
-    let report = redaction::report(
-        issue,
+    let incident = facts.sources.incident;
+    let report = incident.report(
         facts.sources.report,
-        &Scope::Namespaces(vec![issue.namespace().into()]),
+        &Scope::Namespaces(vec![incident.namespace().into()]),
     );
     Some(IncidentPicture {
         incident: IncidentItem {
-            cause: origin::cause(issue)?.into(),
-            resource: wire::resource(&issue.spec.resource),
-            description: issue.spec.description.clone(),
-            status: Incident::of(issue, issue.created_or_zero()).status([]),
+            cause: incident.cause()?.into(),
+            resource: wire::resource(incident.subject()),
+            description: incident.description().clone(),
+            status: incident.typed(incident.created()).status([]),
             ..IncidentItem::default()
         },
         diagnosis: IncidentDiagnosis {

@@ -227,7 +227,7 @@ fn entry(event: &IncidentEvent, postmortem: &PostMortem) -> TimelineEntry {
         // The redaction finds the object at the start.
         Happening::Changed { resource, .. } => {
             let (subject, manager) = (
-                &postmortem.spec.resource,
+                &crate::storage::wire::resource(&postmortem.spec.resource),
                 Some(&*event.actor.name).filter(|name| !name.is_empty()),
             );
             super::content::describe_change(subject, resource, &event.detail, manager).into()

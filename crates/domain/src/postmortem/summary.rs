@@ -4,10 +4,7 @@ use super::content::Facts;
 use crate::{
     fixes::{FixRecord, FixState, view},
     formats::duration,
-    incidents::{
-        evidence::{redaction, report},
-        record::{ending::Ending, incident::Incident},
-    },
+    incidents::record::{ending::Ending, incident::Incident},
 };
 use opsdeck_api::{
     Phrase,
@@ -73,8 +70,8 @@ fn reason(facts: &Facts<'_>, incident: &Incident) -> Vec<Phrase> {
     {
         return vec![phrase!("Cause according to {}: {}", correction.by, cause).into_sentence()];
     }
-    let report = redaction::report(sources.issue, sources.report, &sources.scope);
-    let phrases = report::phrases(sources.issue, sources.report);
+    let report = sources.incident.report(sources.report, &sources.scope);
+    let phrases = sources.incident.phrases(sources.report);
     let mut suspects = report.changes.iter().filter(|change| change.is_suspect());
     let Some(first) = suspects.next() else {
         return vec![match report.cause.as_str() {

@@ -9,22 +9,19 @@ use crate::{
     fixes::{self, FixState},
     history,
     incidents::record::{
-        annotations, correction,
-        ending::{self, Ending, is_discarded},
-        status::closed_at,
+        correction,
+        ending::{Ending, is_discarded},
     },
+    shares::AnyIncident,
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER, annotate, is_managed},
         planned_write::PlannedWrite,
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::{
-    history::{Happening, IncidentEvent},
-    member::is_share,
-};
+use opsdeck_api::history::{Happening, IncidentEvent};
 use opsdeck_resources::{
-    ActionType, Address, Change, Issue, Kind, PostMortem, RemediationPlan, Severity, Typed as _, Verb, moment,
+    ActionType, Address, Change, Kind, PostMortem, RemediationPlan, Severity, Typed as _, Verb, moment,
 };
 use serde_json::json;
 
@@ -45,15 +42,15 @@ pub enum PostMortemWrite {
 }
 
 /// Returns the name of the post-mortem of an incident.
-pub fn name(issue: &Issue) -> String {
+pub fn name(incident: AnyIncident<'_>) -> String {
     // The name of a share has an underscore, which Kubernetes refuses.
-    let name = format!("pm-{}", issue.name().replace('_', "-"));
+    let name = format!("pm-{}", incident.name().replace('_', "-"));
     name.chars().take(MAX_NAME_LENGTH).collect()
 }
 
 /// Returns the time at which a resolved incident has ended.
-pub fn resolved_at(issue: &Issue) -> Option<Timestamp> {
-    ending::of(issue).and(closed_at(issue))
+pub fn resolved_at(incident: AnyIncident<'_>) -> Option<Timestamp> {
+    incident.ending().and(incident.closed_at())
 }
 
 /// Returns the next write for an incident, or None if its post-mortem is current or not needed.
@@ -143,22 +140,24 @@ fn next_edition(
     since: Timestamp,
     now: Timestamp,
 ) -> Option<PostMortemWrite> {
-    let issue = facts.sources.issue;
-    let resolved_at = resolved_at(issue).filter(|at| *at >= since && !is_discarded(issue))?;
+    let (incident, issue) = (facts.sources.incident, facts.sources.incident.stored());
+    let is_discarded = incident.source_issue().is_some_and(is_discarded);
+    let resolved_at = resolved_at(incident).filter(|at| *at >= since && !is_discarded)?;
     let is_repaired = facts.applied_plans().any(|(plan, _)| {
         let changes_something = (plan.spec.actions.iter()).any(|action| action.action != ActionType::ExecDiagnostic);
         fixes::state(plan) == FixState::Fixed && changes_something
     });
     // The severity of a share counts only its own workloads, so it is often below that of its cause.
-    let is_of_team = is_share(issue.name());
-    let is_severe = issue.spec.severity == Severity::Critical || (is_of_team && issue.spec.severity == Severity::High);
+    let severity = incident.severity();
+    let is_severe = *severity == Severity::Critical || (issue.is_none() && *severity == Severity::High);
     let is_needed = is_severe || is_repaired || stored.is_some();
     let edition = edition(facts, resolved_at);
-    if waits_for_fix(facts) || !is_needed || issue.annotation(EDITION) == Some(&edition) {
+    let is_noted = issue.is_some_and(|issue| issue.annotation(EDITION) == Some(&edition));
+    if waits_for_fix(facts) || !is_needed || is_noted {
         return None;
     }
     let Some(postmortem) = stored else {
-        return Some(PostMortemWrite::Plain(create(issue)));
+        return Some(PostMortemWrite::Plain(create(incident)));
     };
     if !is_managed(postmortem) {
         return None;
@@ -174,7 +173,7 @@ fn next_edition(
     let is_written = postmortem.annotation(EDITION) == Some(&edition);
     let mut annotations = json!({ EDITION: edition });
     if is_written {
-        return (!is_of_team).then(|| PostMortemWrite::Plain(annotate(issue, annotations)));
+        return issue.map(|issue| PostMortemWrite::Plain(annotate(issue, annotations)));
     }
     // The review, the feedback and the edits of people stay.
     let events = all_events(facts, postmortem);
@@ -183,7 +182,8 @@ fn next_edition(
         (annotations[story::RECORD.key], status["timeline"]) = (record.into(), json!(timeline));
     }
     let write = status_write(postmortem, status);
-    (annotations[content::TITLE], annotations[content::CLUSTER]) = (content::title(issue).into(), facts.cluster.into());
+    (annotations[content::TITLE], annotations[content::CLUSTER]) =
+        (content::title(incident).into(), facts.cluster.into());
     if let Some(text) = picture::of(facts).and_then(|it| picture::RECORD.write(postmortem, &it).ok()) {
         annotations[picture::RECORD.key] = text.into();
     }
@@ -202,13 +202,14 @@ fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
         .applied_records()
         .filter(|fix| fix.is_attempt() && fix.state() == FixState::Undone);
     let undone = "/undone".repeat(undone_fixes.count());
-    let stated = correction::of(facts.sources.issue)
+    let stated = (facts.sources.incident.source_issue())
+        .and_then(correction::of)
         .filter(|it| it.cause.is_some() && moment::parse(&it.at) >= Some(resolved_at));
     let stated = stated.map(|it| format!("/{}", it.at)).unwrap_or_default();
     // On a cluster, the name of the person arrives with a second write.
-    let issue = facts.sources.issue;
-    let is_by_person = matches!(ending::of(issue), Some(Ending::Manual | Ending::Dismissed));
-    let is_unnamed = is_by_person && annotations::resolved_by(issue).is_none();
+    let is_unnamed = facts.sources.incident.state().closure().is_some_and(|closure| {
+        matches!(closure.ending, Some(Ending::Manual | Ending::Dismissed)) && closure.by.is_none()
+    });
     let unnamed = if is_unnamed { "/unnamed" } else { "" };
     format!(
         "{}/{}{undone}{stated}{unnamed}",
@@ -217,11 +218,11 @@ fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
     )
 }
 
-fn create(issue: &Issue) -> Change {
+fn create(incident: AnyIncident<'_>) -> Change {
     let manifest = json!({
         "metadata": {"labels": {MANAGED_BY_LABEL: MANAGER}},
-        "spec": {"issueRef": {"name": issue.name()}, "resource": issue.spec.resource, "severity": issue.spec.severity},
+        "spec": {"issueRef": {"name": incident.name()}, "resource": incident.subject(), "severity": incident.severity()},
     });
-    let address = Address::new(Kind::PostMortem, issue.namespace(), name(issue));
+    let address = Address::new(Kind::PostMortem, incident.namespace(), name(incident));
     Change::unconditional(address, Verb::Create(manifest))
 }

@@ -9,6 +9,7 @@ mod facts;
 mod generators;
 mod mean_times;
 mod period;
+mod plan_facts;
 mod remediation;
 mod review;
 mod runbooks;
@@ -23,6 +24,7 @@ pub use cost::{DEFAULT_COST_DAYS, cost, next_change_of_cost};
 pub use facts::{FollowUpFacts, IncidentFacts, ReportedIncident};
 pub use mean_times::{mttd, mttr};
 pub use period::Period;
+pub use plan_facts::{PlanFacts, ReportedPlan};
 pub use remediation::remediation_stats;
 pub use review::{ReviewObjects, deploys, review};
 pub use runbooks::{fix_stats, runbook_stats};
@@ -31,6 +33,7 @@ pub use top_resources::top_resources;
 pub use trends::{Bucket, trends};
 pub use week::{describe_week, week};
 
+use crate::shares::AnyIncident;
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use opsdeck_api::Number;
 use opsdeck_resources::{Address, Typed};
@@ -104,14 +107,21 @@ impl Scope {
             || self
                 .shown
                 .iter()
-                .any(|it| it.of_owners.contains(&incident.issue.address()))
+                .any(|it| it.of_owners.contains(&incident.incident.address()))
     }
 
     /// Matches the namespace only.
     fn has_namespace(&self, object: &impl Typed) -> bool {
-        self.namespaces.is_empty()
-            || self.namespaces.contains(object.namespace())
-            || self.shown.iter().any(|it| it.in_namespaces.contains(&object.address()))
+        self.namespaces.is_empty() || self.selects(object.namespace(), || object.address())
+    }
+
+    fn has_namespace_of(&self, incident: AnyIncident<'_>) -> bool {
+        self.namespaces.is_empty() || self.selects(incident.namespace(), || incident.address())
+    }
+
+    fn selects(&self, namespace: &str, address: impl Fn() -> Address) -> bool {
+        let is_shown = |shown: &Shown| !shown.in_namespaces.is_empty() && shown.in_namespaces.contains(&address());
+        self.namespaces.contains(namespace) || self.shown.as_ref().is_some_and(is_shown)
     }
 
     /// Returns the incidents that match the namespace, of any time.
@@ -120,7 +130,26 @@ impl Scope {
         all: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
     ) -> impl Iterator<Item = ReportedIncident<'a>> {
         let all = all.into_iter().map(Into::into);
-        all.filter(move |incident: &ReportedIncident<'a>| self.has_namespace(incident.issue))
+        all.filter(move |reported: &ReportedIncident<'a>| self.has_namespace_of(reported.incident))
+    }
+
+    /// Returns the incidents that match namespace and time.
+    fn select_incidents<'a>(
+        &self,
+        all: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+    ) -> impl Iterator<Item = ReportedIncident<'a>> {
+        self.incidents(all)
+            .filter(|reported| self.has_time(reported.facts.created))
+    }
+
+    /// Returns the plans that match namespace and time, unless they were only proposed.
+    fn started_plans<'a>(
+        &self,
+        all: impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
+    ) -> impl Iterator<Item = ReportedPlan<'a>> {
+        all.into_iter().map(Into::into).filter(|ReportedPlan { plan, facts }| {
+            !facts.is_only_proposed && self.has_time(facts.created) && self.has_namespace(*plan)
+        })
     }
 
     /// Returns the objects that match namespace and time.

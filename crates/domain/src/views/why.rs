@@ -12,11 +12,11 @@ use crate::{
             status::{is_open, outage},
         },
     },
+    shares::AnyIncident,
 };
 use opsdeck_api::{
     Phrase,
     access::Scope,
-    incident::NUMBER_LABEL,
     phrase,
     why::{NO_SETTING, WhyAnswer, WhyQuestion as Question},
 };
@@ -46,18 +46,18 @@ pub fn joined(issue: &Issue, observed: Option<&Observed>, scope: &Scope) -> Vec<
 }
 
 /// Names the open incident that stands for a merged one.
-pub fn continued_in(root: &Issue) -> WhyAnswer {
-    let number = root.label(NUMBER_LABEL).unwrap_or(root.name());
+pub fn continued_in(root: AnyIncident<'_>) -> WhyAnswer {
+    let number = root.number().unwrap_or(root.name());
     let answer = Question::PartOf.answer(
         "The outage is tracked in that incident, which is still open.",
         NO_SETTING,
     );
-    answer.about(&format!("{number}: {}", root.spec.description))
+    answer.about(&format!("{number}: {}", root.description()))
 }
 
 /// Returns the incident that stands for a workload, and the answers about the workload itself.
 /// `notice` tells why the server opens no incidents, and is empty if it does.
-pub fn of_workload<'a>(view: &View<'a>, row: &Row<'_>, notice: &str) -> (Option<&'a Issue>, Vec<WhyAnswer>) {
+pub fn of_workload<'a>(view: &View<'a>, row: &Row<'_>, notice: &str) -> (Option<AnyIncident<'a>>, Vec<WhyAnswer>) {
     if view.is_stale {
         return (view.incident(row), Vec::new());
     }
@@ -79,7 +79,10 @@ pub fn of_workload<'a>(view: &View<'a>, row: &Row<'_>, notice: &str) -> (Option<
     }
     roots.retain(|root| is_visible(root, view.scope));
     roots.push(own);
-    let is_of_root = |issue: &&Issue| roots.iter().any(|root| root.key() == origin::problem(issue).key());
+    let is_of_root = |incident: &AnyIncident<'_>| {
+        let subject = incident.subject();
+        (roots.iter()).any(|root| root.key() == (&*subject.kind, &*subject.namespace, &*subject.name))
+    };
     let incident = view
         .incident(row)
         .or_else(|| view.incidents.iter().copied().find(is_of_root));

@@ -20,6 +20,7 @@ use crate::{
         record::{origin, status::outage},
     },
     notifications::silences::Silences,
+    shares::{self, AnyIncident},
     storage::object,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -30,7 +31,7 @@ use opsdeck_api::{
     workload::{WorkloadDetail, WorkloadHealth as Health, WorkloadItem, WorkloadProblem},
 };
 use opsdeck_diagnosis::{Cause, Concern, Member, ResourceRef, SIGNAL_WINDOW, Severity, Signal, profile};
-use opsdeck_resources::{Issue, Typed as _, audit_event::AuditedResource, moment};
+use opsdeck_resources::{Kind, audit_event::AuditedResource, moment};
 use std::{
     cmp::Reverse,
     collections::BTreeSet,
@@ -44,7 +45,7 @@ pub struct View<'a> {
     pub scope: &'a Scope,
     pub silences: &'a Silences,
     /// The open incidents that the caller may see.
-    pub incidents: Vec<&'a Issue>,
+    pub incidents: Vec<AnyIncident<'a>>,
     /// The diagnosis is too old to call anything healthy.
     pub is_stale: bool,
     pub now: Timestamp,
@@ -78,7 +79,8 @@ impl<'a> View<'a> {
     pub fn workloads(&self) -> Vec<Row<'a>> {
         let mut rows = self.rows(&self.observed.census().workloads);
         // An alert or a person can know of a problem that no rule finds.
-        for issue in self.incidents.iter().filter(|issue| !origin::is_diagnosed(issue)) {
+        let issues = self.incidents.iter().filter_map(|incident| incident.source_issue());
+        for issue in issues.filter(|issue| !origin::is_diagnosed(issue)) {
             let it = &issue.spec.resource;
             let found = rows.binary_search_by_key(&[&*it.namespace, &it.name, &it.kind], |row| row.member.order());
             if let (Ok(at), None) = (found, outage(issue).ended_at) {
@@ -153,16 +155,16 @@ impl<'a> View<'a> {
     }
 
     /// Returns the incident that explains the health of a workload.
-    pub fn incident(&self, row: &Row<'_>) -> Option<&'a Issue> {
+    pub fn incident(&self, row: &Row<'_>) -> Option<AnyIncident<'a>> {
         let own = row.concern.map_or(&row.member.resource, |it| &it.root);
         // A workload of a shared change has a finding of its own, and the incident of that change.
         let shared = row.member.problems.iter().filter(|it| it.health == Health::Affected);
         [own].into_iter().chain(shared.map(|it| &it.root)).find_map(|root| {
             let objects = [
                 object::resource(&root.kind, &root.namespace, &root.name),
-                super::shares::subject(root, &row.member.resource.namespace),
+                shares::subject(root, &row.member.resource.namespace),
             ];
-            (self.incidents.iter().copied()).find(|issue| objects.contains(&issue.spec.resource))
+            (self.incidents.iter().copied()).find(|incident| objects.contains(incident.subject()))
         })
     }
 
@@ -173,7 +175,7 @@ impl<'a> View<'a> {
             let root = object::resource(&root.kind, &root.namespace, &root.name);
             // Whoever can write an Issue in another namespace can name any object in it.
             (self.incidents.iter().copied())
-                .find(|issue| issue.namespace() == own.namespace && issue.spec.resource == root)
+                .find(|incident| incident.namespace() == own.namespace && *incident.subject() == root)
         };
         let is_diagnosed = |it: &Concern| match it.cause {
             // The incident of several namespaces is in that of Opsdeck, which a tenant cannot see.
@@ -183,7 +185,11 @@ impl<'a> View<'a> {
         if row.member.problems.iter().any(is_diagnosed) {
             return Some(LogAccess::Diagnosed);
         }
-        incident(own).map(|issue| LogAccess::Claimed(AuditedResource::of(issue)))
+        let claim = incident(own)?;
+        Some(LogAccess::Claimed(AuditedResource {
+            uid: claim.uid().to_owned(),
+            ..AuditedResource::new(Kind::Issue.as_str(), claim.namespace(), claim.name())
+        }))
     }
 
     /// Returns the failed requests of each minute in percent, or nothing if none were measured.

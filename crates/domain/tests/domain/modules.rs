@@ -88,6 +88,20 @@ fn only_one_module_names_incident_annotations() {
     assert_eq!(naming, ["annotations.rs", "imported.rs", "issue.rs", "keys.rs"]);
 }
 
+/// Stored Issues are parsed from JSON, so a constructor would make one that is never stored.
+#[test]
+fn no_product_code_constructs_issue() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
+    let files = ["crates", "server/src"].map(|folder| sources(&root.join(folder)));
+    let mut constructing = files.concat();
+    constructing.retain(|file| {
+        let code = code(file).replace("struct IssueSpec", "");
+        !file.starts_with(root.join("crates/testkit"))
+            && (code.contains(" Issue::new(") || code.contains(" IssueSpec {"))
+    });
+    assert_eq!(constructing, Vec::<PathBuf>::new());
+}
+
 #[test]
 fn incident_folders_import_only_earlier_ones() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/incidents");

@@ -11,6 +11,7 @@ use opsdeck_diagnosis::{
     CheckResult, Clue, Cluster, Command, ContainerRef, Evidence, Finding, ResourceRef, Verb as CommandVerb, diagnose,
 };
 use opsdeck_domain::history::Sources;
+use opsdeck_domain::shares::AnyIncident;
 use opsdeck_domain::{
     incidents::evidence::{findings::sanitized, redaction, report},
     postmortem::{
@@ -505,7 +506,7 @@ fn written_postmortem_keeps_own_objects() {
     let facts = Facts {
         sources: Sources {
             report: Some(&insight),
-            ..Sources::new(&issue, Scope::Namespaces(vec!["shop".into()]))
+            ..Sources::new(AnyIncident::Stored(&issue), Scope::Namespaces(vec!["shop".into()]))
         },
         cluster: "prod",
         evidence: "FATAL no heap".into(),

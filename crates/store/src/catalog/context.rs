@@ -1,7 +1,7 @@
 //! The context in which rows are computed.
 
 use super::{
-    Selection,
+    Incidents, Selection,
     dependencies::Dependency,
     project::is_ready,
     tables::{Indexed, Tables},
@@ -17,6 +17,8 @@ use opsdeck_domain::{
     instances::active::{ActiveInstance, InstanceChoice},
     masking,
     notifications::silences::Silences,
+    shares::AnyIncident,
+    storage::object::uid,
 };
 use opsdeck_resources::{Address, Instance, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use std::{
@@ -104,6 +106,14 @@ impl<'a> Context<'a> {
         Some(redacted.unwrap_or(&row?.object))
     }
 
+    /// Like [`Self::get`], for a stored incident or a share.
+    pub(super) fn incident(&self, namespace: &str, name: &str) -> Option<AnyIncident<'a>> {
+        match self.get::<Issue>(namespace, name) {
+            Some(issue) => Some(AnyIncident::Stored(issue)),
+            None => Some(Incidents::of_all(self.tables).get(namespace, name)?.incident()),
+        }
+    }
+
     /// Returns the plans of an incident. Records no dependency, because a plan names its incident.
     pub(super) fn plans_of(&self, issue: &Issue) -> Vec<&'a RemediationPlan> {
         let of_issue = Selection::default().filter("issue", [issue.name()]);
@@ -114,19 +124,26 @@ impl<'a> Context<'a> {
 
     /// Returns the name of the post-mortem of an incident, if both have the same readers. Records
     /// no dependency, because a post-mortem names its incident.
-    pub(super) fn post_mortem_of(&self, issue: &Issue) -> Option<&'a str> {
-        let namespace = issue.namespace();
-        let of_issue = Selection::default().filter("issue", [issue.name()]);
+    pub(super) fn post_mortem_of(&self, incident: AnyIncident<'_>) -> Option<&'a str> {
+        let namespace = incident.namespace();
+        let of_issue = Selection::default().filter("issue", [incident.name()]);
         let mut rows = PostMortem::table(self.tables).matching(&of_issue);
         let name = rows.find(|row| row.namespace() == namespace)?.name();
         let readers = self.visibility_of(Kind::PostMortem, namespace, name)?;
-        let of_incident = self.visibility_of(Kind::Issue, namespace, issue.name())?;
+        let of_incident = match incident {
+            AnyIncident::Stored(issue) => self.visibility_of(Kind::Issue, namespace, issue.name())?,
+            AnyIncident::Share(_) => self.visibility_of_share(incident),
+        };
         readers.namespaces().eq(of_incident.namespaces()).then_some(name)
     }
 
     /// Returns the plans for the workloads of a shared incident. `members` are in the order of
     /// their namespaces.
-    pub(super) fn plans_of_members(&self, issue: &Issue, members: &[IncidentMember]) -> Vec<&'a RemediationPlan> {
+    pub(super) fn plans_of_members(
+        &self,
+        incident: AnyIncident<'_>,
+        members: &[IncidentMember],
+    ) -> Vec<&'a RemediationPlan> {
         let mut plans = Vec::new();
         for members in members.chunk_by(|a, b| a.resource.namespace == b.resource.namespace) {
             let workloads = members.iter().map(|it| &it.resource);
@@ -141,15 +158,16 @@ impl<'a> Context<'a> {
                 .matching(&earlier)
                 .map(|row| row.name().to_owned());
             // So does a workload of the namespace's own incident about the same change.
-            let narrower = in_namespace.clone().filter("resource", [&issue.spec.resource.name]);
+            let narrower = in_namespace.clone().filter("resource", [&incident.subject().name]);
             let narrower = Issue::table(self.tables).matching(&narrower).map(|row| &*row.object);
             let roots: Vec<_> = narrower
-                .filter(|it| impact::has_joined(it, issue))
-                .chain([issue])
+                .filter(|other| incident.stored().is_some_and(|root| impact::has_joined(other, root)))
+                .map(uid)
+                .chain([incident.uid()])
                 .collect();
             let parts = workloads.flat_map(|it| {
                 let workload = ResourceRef::new(&it.kind, namespace, &it.name);
-                roots.iter().map(move |root| parts::name(root, &workload))
+                roots.iter().map(move |root| parts::name_under(root, &workload))
             });
             let selection = in_namespace.filter("issue", parts.chain(earlier));
             plans.extend(
@@ -161,9 +179,11 @@ impl<'a> Context<'a> {
         plans
     }
 
-    /// Returns who sees the incident of a share, and therefore not the share.
-    pub(super) fn readers_of_root(&self, share: &Issue) -> Option<&'a Visibility> {
-        self.tables.share_roots.get(share.name()).map(|(_, readers)| readers)
+    /// Those who see the whole incident do not see its share.
+    pub(super) fn visibility_of_share(&self, share: AnyIncident<'_>) -> Visibility {
+        let root = self.tables.share_roots.get(share.name());
+        let own = root.map(|(_, readers)| Visibility::of_resource(share.subject()).except(readers));
+        Visibility::namespace(share.namespace()).and(own.unwrap_or_default())
     }
 
     /// Returns the title of an incident that Opsdeck has opened, if it has the readers of `object`.

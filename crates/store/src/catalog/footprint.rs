@@ -66,6 +66,7 @@ fn resource_bytes<K: Project + Serialize>(object: &K, context: &Context<'_>) -> 
     let filters: usize = values.map(|(_, value)| FILTER_VALUE_BYTES + value.len()).sum();
     let facts = match &projection.facts {
         Facts::Incident(facts) => facts.byte_count(),
+        Facts::Plan(facts) => facts.byte_count(),
         Facts::None | Facts::PostMortem(_) => 0,
     };
     let row = projection.item.len() + projection.text.len() + filters + facts;

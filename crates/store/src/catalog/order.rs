@@ -18,9 +18,8 @@ const FIRST_GAP: u32 = 64;
 pub(super) struct Order<K> {
     rows: imbl::OrdMap<u32, Arc<Row<K>>>,
     slots: Arc<RoaringBitmap>,
-    /// True if only the rows in `slots` count.
+    /// True if only the rows in `slots` count, in their redacted form.
     is_restricted: bool,
-    is_redacted: bool,
 }
 
 // === impl Order ===
@@ -31,7 +30,6 @@ impl<K: Clone> Order<K> {
             rows: imbl::OrdMap::new(),
             slots: Arc::default(),
             is_restricted: false,
-            is_redacted: false,
         }
     }
 
@@ -43,12 +41,6 @@ impl<K: Clone> Order<K> {
     /// Hides all other rows, and redacts these. The list must not be changed afterwards.
     pub(super) fn restrict(&mut self, slots: RoaringBitmap) {
         self.slots = Arc::new(slots);
-        (self.is_restricted, self.is_redacted) = (true, true);
-    }
-
-    /// Hides these rows. The list must not be changed afterwards.
-    pub(super) fn hide(&mut self, slots: &RoaringBitmap) {
-        self.slots = Arc::new(&*self.slots - slots);
         self.is_restricted = true;
     }
 
@@ -68,8 +60,10 @@ impl<K: Clone> Order<K> {
 
     pub(super) fn get(&self, slot: u32) -> Option<&Arc<Row<K>>> {
         let row = self.rows.get(&slot)?;
-        let is_visible = self.restriction().is_none_or(|visible| visible.contains(slot));
-        is_visible.then(|| if self.is_redacted { row.redacted() } else { row })
+        match self.restriction() {
+            None => Some(row),
+            Some(visible) => visible.contains(slot).then(|| row.redacted()),
+        }
     }
 
     pub(super) fn rows<'a>(&'a self, slots: impl Iterator<Item = u32> + 'a) -> impl Iterator<Item = &'a Arc<Row<K>>> {
@@ -78,9 +72,8 @@ impl<K: Clone> Order<K> {
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Row<K>>> {
         // A walk is faster than a search for each row, unless few rows are visible.
-        let is_visible = |(slot, _): &(&u32, _)| self.restriction().is_none_or(|visible| visible.contains(**slot));
-        let all = (!self.is_redacted).then(|| self.rows.iter().filter(is_visible).map(|(_, row)| row));
-        let visible = self.is_redacted.then(|| self.rows(self.slots.iter()));
+        let all = (!self.is_restricted).then(|| self.rows.values());
+        let visible = self.is_restricted.then(|| self.rows(self.slots.iter()));
         all.into_iter().flatten().chain(visible.into_iter().flatten())
     }
 

@@ -16,6 +16,7 @@ mod visibility;
 pub use approval::approval_context;
 pub use audit::audit_item;
 pub use cluster::cluster_item;
+pub(super) use incident::project_share;
 pub use insight::{insight_item, insight_status};
 pub(super) use instance::is_ready;
 pub use instance::{instance_detail, instance_item};

@@ -1,9 +1,8 @@
-//! Tables that contain only the rows of some namespaces, or for the whole cluster all but the
-//! shares.
+//! Tables that contain only the rows of some namespaces.
 
 use super::{
-    project::Visible,
     table::{Table, VISIBILITY},
+    tables::Listed,
 };
 use opsdeck_api::access::Scope;
 use opsdeck_domain::access::visibility::Visibility;
@@ -40,7 +39,7 @@ pub(super) struct Cache<K>(Mutex<HashMap<Scope, Arc<Table<K>>>>);
 
 // === impl LazyTable ===
 
-impl<K: Visible> LazyTable<K> {
+impl<K: Listed> LazyTable<K> {
     pub(super) fn get(&self, scope: Option<&Scope>) -> &Table<K> {
         match scope {
             None => &self.all,
@@ -61,7 +60,7 @@ impl<K: Visible> LazyTable<K> {
     }
 }
 
-impl<K: Visible> Default for LazyTable<K> {
+impl<K: Listed> Default for LazyTable<K> {
     fn default() -> Self {
         Self {
             all: Arc::default(),
@@ -72,7 +71,7 @@ impl<K: Visible> Default for LazyTable<K> {
 
 // === impl Table ===
 
-impl<K: Visible> Table<K> {
+impl<K: Listed> Table<K> {
     /// Records that a row with this visibility was added, changed or removed.
     pub(super) fn set_revision_of(&mut self, visibility: Visibility, revision: u64) {
         self.revisions.by_visibility.insert(visibility, revision);
@@ -97,14 +96,6 @@ impl<K: Visible> Table<K> {
 
     fn restricted(&self, scope: &Scope) -> Self {
         let is_visible = |key: &Arc<str>| Visibility::from_key(key.clone()).is_in(scope);
-        if *scope == Scope::Cluster {
-            let shares = self.index.values(VISIBILITY).filter(|(key, _)| !is_visible(key));
-            let mut table = self.clone();
-            table
-                .order
-                .hide(&Vec::from_iter(shares.map(|(_, slots)| slots)).union());
-            return table;
-        }
         let groups = self.index.values(VISIBILITY).filter(|(key, _)| is_visible(key));
         let Revisions { by_visibility, floor } = &self.revisions;
         let revisions = (by_visibility.iter()).filter(|(visibility, _)| visibility.is_in(scope));

@@ -7,9 +7,8 @@ use jiff::Timestamp;
 use opsdeck_domain::{
     access::visibility::Visibility,
     masking,
-    views::analytics::{FollowUpFacts, IncidentFacts},
+    views::analytics::{FollowUpFacts, IncidentFacts, PlanFacts},
 };
-use opsdeck_resources::Typed;
 use serde::Serialize;
 use std::{borrow::Cow, cmp::Reverse, sync::Arc};
 
@@ -67,6 +66,10 @@ pub enum Mark {
     AboutOthers,
     /// The AIInsight stores the run of an investigation.
     Investigation,
+    /// A model was paid for the incident.
+    ModelUsage,
+    /// The ChatCLI operator has found the incident in other clusters too.
+    Correlated,
 }
 
 /// The values that reports read of an object.
@@ -75,6 +78,7 @@ pub(super) enum Facts {
     #[default]
     None,
     Incident(Arc<IncidentFacts>),
+    Plan(Arc<PlanFacts>),
     PostMortem(FollowUpFacts),
 }
 
@@ -85,6 +89,8 @@ impl Mark {
             Self::Merged => "merged",
             Self::AboutOthers => "aboutOthers",
             Self::Investigation => "investigation",
+            Self::ModelUsage => "modelUsage",
+            Self::Correlated => "correlated",
         }
     }
 }
@@ -92,12 +98,12 @@ impl Mark {
 // === impl RowKey ===
 
 impl RowKey {
-    pub(super) fn new(object: &impl Typed, time: Timestamp, nanosecond: u32) -> Self {
+    pub(super) fn new(namespace: &str, name: &str, time: Timestamp, nanosecond: u32) -> Self {
         Self {
             time: Reverse(time),
             nanosecond: Reverse(nanosecond),
-            namespace: object.namespace().into(),
-            name: object.name().into(),
+            namespace: namespace.into(),
+            name: name.into(),
         }
     }
 

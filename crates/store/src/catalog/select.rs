@@ -4,11 +4,11 @@ use super::{
     row::{Mark, Row, RowKey},
     sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortKey, SortKeys, SortSource},
     table::{MARKS, ObjectId, Table, URGENCY},
+    tables::Listed,
 };
 use jiff::Timestamp;
 use opsdeck_api::kinds::COMMON_SORT_FIELDS;
 use opsdeck_domain::views::search::MAX_WORDS;
-use opsdeck_resources::Typed;
 use roaring::RoaringBitmap;
 use std::{borrow::Cow, ops::RangeBounds, sync::Arc};
 
@@ -23,6 +23,8 @@ pub struct Selection {
     words: Vec<String>,
     pub sort: Sort,
 }
+
+type Rows<'a, K> = Vec<&'a Arc<Row<K>>>;
 
 /// A page of a list.
 #[derive(Debug)]
@@ -90,57 +92,42 @@ impl Selection {
     }
 }
 
-// === impl Page ===
-
-impl<K> Page<K> {
-    /// Returns the size of the output of `join`, or one byte more.
-    pub fn size(&self) -> usize {
-        self.rows.iter().map(|row| row.item.len() + 1).sum()
-    }
-
-    /// Writes the items separated by commas.
-    pub fn join(&self, out: &mut Vec<u8>) {
-        out.reserve(self.size());
-        for (index, row) in self.rows.iter().enumerate() {
-            if index > 0 {
-                out.push(b',');
-            }
-            out.extend_from_slice(&row.item);
-        }
-    }
-}
-
 // === impl Table ===
 
-impl<K: Typed> Table<K> {
+impl<K: Listed> Table<K> {
     /// Returns a page, starting at 1. Pages past the end are empty.
     pub fn page(&self, selection: &Selection, page: usize, size: usize) -> Result<Page<K>, SortError> {
+        self.page_sorted_as(selection, (page, size), &SortSource::OWN_ITEMS)
+    }
+
+    /// Like [`Self::page`], but reads the sort fields from the JSON of `source`.
+    pub fn page_sorted_as(
+        &self,
+        selection: &Selection,
+        (page, size): (usize, usize),
+        source: &SortSource<'_, K>,
+    ) -> Result<Page<K>, SortError> {
+        let (total, rows) = self.sorted(selection, source, page.saturating_sub(1).saturating_mul(size), size)?;
+        let rows = rows.into_iter().cloned().collect();
+        Ok(Page { total, rows })
+    }
+
+    /// Returns the number of all matching rows, and `size` of them after the first `skip`.
+    pub(super) fn sorted(
+        &self,
+        selection: &Selection,
+        source: &SortSource<'_, K>,
+        skip: usize,
+        size: usize,
+    ) -> Result<(usize, Rows<'_, K>), SortError> {
         let slots = self.slots(selection);
-        let skip = page.saturating_sub(1).saturating_mul(size);
-        let wanted = self.page_slots(&slots, &selection.sort, skip, size)?;
-        let rows = self.order.rows(wanted.into_iter()).cloned().collect();
-        Ok(Page {
-            total: slots.len() as usize,
-            rows,
-        })
+        let wanted = self.page_slots(&slots, &selection.sort, source, skip, size)?;
+        Ok((slots.len() as usize, self.order.rows(wanted.into_iter()).collect()))
     }
 
     /// Returns all matching rows, sorted.
     pub fn all(&self, selection: &Selection) -> Result<Vec<Arc<Row<K>>>, SortError> {
         Ok(self.page(selection, 1, usize::MAX)?.rows)
-    }
-
-    /// Like [`Self::all`], but reads the sort fields from the JSON of `source`.
-    pub fn all_sorted_as(
-        &self,
-        selection: &Selection,
-        source: &SortSource<'_, K>,
-    ) -> Result<Vec<Arc<Row<K>>>, SortError> {
-        let Sort::Fields(fields) = &selection.sort else {
-            return self.all(selection);
-        };
-        let slots = self.sort(&self.slots(selection), fields, source, usize::MAX)?;
-        Ok(self.order.rows(slots.into_iter()).cloned().collect())
     }
 
     /// Returns all matching rows in the order of the table.
@@ -217,7 +204,7 @@ impl<K: Typed> Table<K> {
     /// Returns the slots of the rows with any of these values.
     fn slots_with(&self, filter: &str, values: &[String]) -> Cow<'_, RoaringBitmap> {
         let number = Self::filter_number(filter);
-        debug_assert!(number.is_some(), "{filter} is not a filter of {:?}", K::KIND);
+        debug_assert!(number.is_some(), "{filter} is not a filter of {:?}", K::LIST);
         (values.iter())
             .filter_map(|value| self.index.get(number?, value))
             .map(Cow::Borrowed)
@@ -225,7 +212,14 @@ impl<K: Typed> Table<K> {
             .unwrap_or_default()
     }
 
-    fn page_slots(&self, slots: &RoaringBitmap, sort: &Sort, skip: usize, size: usize) -> Result<Vec<u32>, SortError> {
+    fn page_slots(
+        &self,
+        slots: &RoaringBitmap,
+        sort: &Sort,
+        source: &SortSource<'_, K>,
+        skip: usize,
+        size: usize,
+    ) -> Result<Vec<u32>, SortError> {
         match sort {
             Sort::Newest => Ok(slice(slots, skip, size)),
             Sort::Urgency => {
@@ -242,12 +236,7 @@ impl<K: Typed> Table<K> {
                 Ok(found)
             }
             Sort::Fields(fields) => {
-                let source = SortSource {
-                    item: &|row: &Row<K>| row.item.clone(),
-                    complete: &|item| item,
-                    language: "",
-                };
-                let sorted = self.sort(slots, fields, &source, skip.saturating_add(size))?;
+                let sorted = self.sort(slots, fields, source, skip.saturating_add(size))?;
                 Ok(sorted.into_iter().skip(skip).collect())
             }
         }
@@ -261,7 +250,7 @@ impl<K: Typed> Table<K> {
         source: &SortSource<'_, K>,
         limit: usize,
     ) -> Result<Vec<u32>, SortError> {
-        let sort_fields = K::KIND.info().map_or(&[][..], |info| info.sort_fields);
+        let sort_fields = K::LIST.info().map_or(&[][..], |info| info.sort_fields);
         let allowed = [COMMON_SORT_FIELDS, sort_fields].concat();
         if fields.len() > MAX_SORT_FIELDS {
             return Err(SortError::TooManyFields);
@@ -271,20 +260,8 @@ impl<K: Typed> Table<K> {
             return Err(SortError::UnknownField { field, allowed });
         }
         let rows = slots.iter().zip(self.order.rows(slots.iter()));
-        let names = fields.iter().map(|field| field.name.as_str()).chain([source.language]);
-        let names = Arc::from(Vec::from_iter(names).join(","));
-        let keys_of = |row: &Row<K>| {
-            let item = (source.item)(row);
-            // The keys are shared by all callers, so those of an item made for one are not kept.
-            let is_own = item.as_ptr_range() == row.item.as_ptr_range();
-            let read = || SortKeys::from(SortKey::read(&(source.complete)(item), fields));
-            if is_own {
-                row.last_sort.get_or_read(&names, read)
-            } else {
-                read()
-            }
-        };
-        let keyed = rows.map(|(slot, row)| (keys_of(row), slot));
+        let names = source.names(fields);
+        let keyed = rows.map(|(slot, row)| (source.keys_of(row, fields, &names), slot));
         Ok(sorted_slots(keyed.collect(), fields, limit))
     }
 }

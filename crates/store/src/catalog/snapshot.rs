@@ -1,19 +1,21 @@
 //! The state of the catalog at one revision, as a whole or for some namespaces.
 
-use super::{Context, Indexed, Mark, Table, Tables, address, row::Facts};
+use super::{Context, IncidentRow, Incidents, Indexed, Mark, Table, Tables, address, row::Facts};
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_api::{access::Scope, member::is_share};
+use opsdeck_api::access::Scope;
 use opsdeck_domain::{
     access::{tenancy, visibility::Visibility},
     incidents::evidence::report::insight_name,
     instances::active::InstanceChoice,
-    views::analytics::{FollowUpFacts, ReportedIncident},
+    shares::{AnyIncident, TeamShare},
+    views::analytics::{FollowUpFacts, ReportedIncident, ReportedPlan},
 };
 use opsdeck_resources::{
-    AIInsight, Address, Instance, Issue, Kind, Object, ObjectMeta, PostMortem, Typed as _, instance_pipeline::Aiops,
+    AIInsight, Address, Instance, Issue, Kind, Object, ObjectMeta, PostMortem, RemediationPlan, Typed as _,
+    instance_pipeline::Aiops,
 };
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 /// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
 #[derive(Clone, Debug)]
@@ -96,15 +98,46 @@ impl Snapshot {
         self.issues_with(marks).filter(|issue| self.believes(issue))
     }
 
-    /// Returns all incidents for a report, newest first.
+    /// Returns the stored incidents together with the shares.
+    pub fn incidents(&self) -> Incidents<'_> {
+        Incidents::of_scope(&self.tables)
+    }
+
+    /// Returns the incidents and the shares that have a say about their resource, newest first.
+    pub fn believed_incidents(&self) -> impl Iterator<Item = AnyIncident<'_>> {
+        self.believed(self.incidents().iter())
+    }
+
+    /// Like [`Self::believed_incidents`], for the open ones.
+    pub fn open_incidents(&self) -> impl Iterator<Item = AnyIncident<'_>> {
+        self.believed(self.incidents().marked(&[Mark::Open]))
+    }
+
+    /// Returns the incidents of the rows that have a say about their resource.
+    pub fn believed<'a>(
+        &'a self,
+        rows: impl Iterator<Item = IncidentRow<'a>>,
+    ) -> impl Iterator<Item = AnyIncident<'a>> {
+        let incidents = rows.map(IncidentRow::incident);
+        incidents.filter(|incident| incident.stored().is_none_or(|issue| self.believes(issue)))
+    }
+
+    /// Returns all incidents and shares for a report, newest first.
     pub fn reported_incidents(&self) -> impl Iterator<Item = ReportedIncident<'_>> {
-        self.table::<Issue>().iter().filter_map(|row| match &row.facts {
-            Facts::Incident(facts) => Some(ReportedIncident {
-                issue: &row.object,
-                facts: facts.clone(),
-            }),
-            _ => None,
-        })
+        self.incidents().iter().filter_map(IncidentRow::reported)
+    }
+
+    /// Returns all remediation plans for a report, newest first.
+    pub fn reported_plans(&self) -> impl Iterator<Item = ReportedPlan<'_>> {
+        self.table::<RemediationPlan>()
+            .iter()
+            .filter_map(|row| match &row.facts {
+                Facts::Plan(facts) => Some(ReportedPlan {
+                    plan: &row.object,
+                    facts: Cow::Borrowed(facts),
+                }),
+                _ => None,
+            })
     }
 
     /// Returns all post-mortems for a report, newest first.
@@ -148,14 +181,35 @@ impl Snapshot {
         self.get(issue.namespace(), &insight_name(issue))
     }
 
+    /// Returns the insight with the report of a stored incident, without redactions. The functions
+    /// of [`AnyIncident`] limit it to a scope.
+    pub fn unredacted_insight_of(&self, incident: AnyIncident<'_>) -> Option<&AIInsight> {
+        let issue = incident.stored()?;
+        Some(
+            self.table::<AIInsight>()
+                .get(issue.namespace(), &insight_name(issue))?
+                .stored(),
+        )
+    }
+
+    /// Returns the share of a namespace, whatever the scope.
+    pub fn any_share(&self, namespace: &str, name: &str) -> Option<&TeamShare> {
+        Some(&self.tables.all_shares().get(namespace, name)?.object)
+    }
+
     /// Returns None also for an address of another kind.
     pub fn object<K: Indexed>(&self, address: &Address) -> Option<&Arc<K>> {
         let row = self.table::<K>().get(&address.namespace, &address.name)?;
         (address.kind == K::KIND).then_some(&row.object)
     }
 
+    /// Returns the number of rows in the list of a kind.
     pub fn count(&self, kind: Kind) -> usize {
-        self.tables.any(kind).len()
+        self.tables.any(kind).len() + self.shares_in(kind).map_or(0, Table::len)
+    }
+
+    fn shares_in(&self, kind: Kind) -> Option<&Table<TeamShare>> {
+        (kind == Kind::Issue).then(|| self.tables.visible_shares())
     }
 
     /// Returns the addresses of all objects of a kind.
@@ -170,7 +224,8 @@ impl Snapshot {
 
     /// Returns the last revision in which an object of this kind changed.
     pub fn revision_of(&self, kind: Kind) -> u64 {
-        self.tables.any(kind).revision()
+        let of_shares = self.shares_in(kind).map_or(0, Table::revision);
+        self.tables.any(kind).revision().max(of_shares)
     }
 
     /// Calls `visit` with the search text and the item of each row of a kind, newest first.
@@ -178,17 +233,16 @@ impl Snapshot {
         self.tables.any(kind).for_each_row(visit);
     }
 
-    /// Returns the namespaces that have objects of a kind.
+    /// Returns the namespaces that have rows in the list of a kind. A name can be repeated.
     pub fn namespaces(&self, kind: Kind) -> Vec<Arc<str>> {
-        self.tables.any(kind).namespaces()
+        let mut names = self.tables.any(kind).namespaces();
+        names.extend(self.shares_in(kind).into_iter().flat_map(Table::namespaces));
+        names
     }
 
     pub fn next_change(&self) -> Option<Timestamp> {
-        let tables = self.tables.with_all_rows();
-        Kind::ALL
-            .iter()
-            .filter_map(|&kind| tables.any(kind).next_change())
-            .min()
+        let tables = self.tables.with_scope(Scope::Cluster);
+        tables.row_tables().filter_map(|(_, table)| table.next_change()).min()
     }
 
     /// Returns the catalog's copy of an object, if it has this version.
@@ -213,17 +267,18 @@ impl Snapshot {
         (*self.scope() != Scope::Cluster).then(|| object.redacted()).flatten()
     }
 
+    /// Like [`Self::item`], for a share.
+    pub fn share_item(&self, share: &TeamShare, now: Timestamp) -> Bytes {
+        let tables = self.tables.with_scope(Scope::Cluster);
+        super::project::project_share(share, &Context::new(&tables, now)).item
+    }
+
     /// Returns the list item that this version of an object would have.
     pub fn item<K: Indexed>(&self, object: &K, now: Timestamp) -> Bytes {
         if *self.scope() == Scope::Cluster {
             return object.project(&self.context(now)).item;
         }
-        // The tables of the whole cluster lack the report of a share.
-        let tables = if is_share(object.name()) {
-            self.tables.with_all_rows()
-        } else {
-            self.tables.with_scope(Scope::Cluster)
-        };
+        let tables = self.tables.with_scope(Scope::Cluster);
         let redacted = object.redacted();
         let context = Context::new(&tables, now).redacted();
         redacted.as_ref().unwrap_or(object).project(&context).item

@@ -1,6 +1,6 @@
 //! Sort orders of lists.
 
-use super::Row;
+use super::{Row, table::URGENCY};
 use crate::lock;
 use bytes::Bytes;
 use jiff::Timestamp;
@@ -76,6 +76,35 @@ pub(super) struct LastSort(Mutex<Option<(Arc<str>, SortKeys)>>);
 
 pub(super) type SortKeys = Arc<[SortKey]>;
 
+// === impl SortSource ===
+
+impl<K: 'static> SortSource<'_, K> {
+    /// Reads the items of the rows as they are.
+    pub const OWN_ITEMS: Self = Self {
+        item: &|row| row.item.clone(),
+        complete: &|item| item,
+        language: "",
+    };
+
+    /// Returns the names under which rows keep their keys.
+    pub(super) fn names(&self, fields: &[SortField]) -> Arc<str> {
+        let names = fields.iter().map(|field| field.name.as_str()).chain([self.language]);
+        names.collect::<Vec<_>>().join(",").into()
+    }
+
+    pub(super) fn keys_of(&self, row: &Row<K>, fields: &[SortField], names: &Arc<str>) -> SortKeys {
+        let item = (self.item)(row);
+        // The keys are shared by all callers, so those of an item made for one are not kept.
+        let is_own = item.as_ptr_range() == row.item.as_ptr_range();
+        let read = || SortKeys::from(SortKey::read(&(self.complete)(item), fields));
+        if is_own {
+            row.last_sort.get_or_read(names, read)
+        } else {
+            read()
+        }
+    }
+}
+
 // === impl LastSort ===
 
 impl LastSort {
@@ -123,12 +152,28 @@ impl Sort {
         }
     }
 
+    /// Returns the keys by which the rows of two tables are compared, before their [`super::RowKey`].
+    pub(super) fn keys_of<K: 'static>(&self, row: &Row<K>, source: &SortSource<'_, K>) -> SortKeys {
+        match self {
+            Self::Newest => SortKeys::default(),
+            Self::Urgency => {
+                let values = row.filter_values.iter().filter(|(filter, _)| *filter == URGENCY);
+                values.map(|(_, group)| SortKey::Text(group.to_string())).collect()
+            }
+            Self::Fields(fields) => source.keys_of(row, fields, &source.names(fields)),
+        }
+    }
+
+    pub(super) fn fields(&self) -> &[SortField] {
+        match self {
+            Self::Newest | Self::Urgency => &[],
+            Self::Fields(fields) => fields,
+        }
+    }
+
     /// Returns the fields that are columns of the dashboard. The items have no such members.
     pub fn shown_fields(&self) -> Vec<&str> {
-        let Self::Fields(fields) = self else {
-            return Vec::new();
-        };
-        let names = fields.iter().map(|field| field.name.as_str());
+        let names = self.fields().iter().map(|field| field.name.as_str());
         names.filter(|name| name.starts_with(SHOWN_PREFIX)).collect()
     }
 }
@@ -143,10 +188,12 @@ impl SortKey {
         deserializer.deserialize_map(Members(fields)).unwrap_or_default()
     }
 
+    /// A key without a field is in ascending order.
     pub(super) fn compare(a: &[Self], b: &[Self], fields: &[SortField]) -> Ordering {
-        let mut orders = fields.iter().zip(a.iter().zip(b)).map(|(field, (a, b))| {
+        let mut orders = a.iter().zip(b).enumerate().map(|(position, (a, b))| {
             let order = a.partial_cmp(b).unwrap_or(Ordering::Equal);
-            if field.is_descending { order.reverse() } else { order }
+            let is_descending = fields.get(position).is_some_and(|field| field.is_descending);
+            if is_descending { order.reverse() } else { order }
         });
         orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
     }

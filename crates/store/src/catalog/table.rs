@@ -6,11 +6,11 @@ use super::{
     restriction::{Cache, Revisions},
     row::{Projection, Row, RowKey},
     sort::LastSort,
-    tables::Project,
+    tables::{Listed, Project},
 };
 use jiff::Timestamp;
 use opsdeck_api::kinds::{Filter, NAMESPACE};
-use opsdeck_resources::{ObjectMeta, Typed};
+use opsdeck_resources::ObjectMeta;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Namespace and name of an object.
@@ -48,7 +48,7 @@ pub(super) enum RowUpdate {
 
 // === impl Table ===
 
-impl<K: Typed> Table<K> {
+impl<K: Listed> Table<K> {
     pub fn len(&self) -> usize {
         self.order.len()
     }
@@ -152,8 +152,21 @@ impl<K: Typed> Table<K> {
         changed
     }
 
+    /// Adds or replaces derived values, which have no versions. Their rows must be computed
+    /// afterwards.
+    pub(super) fn replace(&mut self, values: Vec<(RowKey, K)>) {
+        for (key, _) in &values {
+            self.remove(&key.namespace, &key.name);
+        }
+        let row = |(key, value)| Arc::new(Row::new(key, Arc::new(value)));
+        self.insert(values.into_iter().map(row).collect());
+    }
+
     /// Removes the row if it is newer than the object.
-    pub(super) fn drop_newer_than(&mut self, object: &K) {
+    pub(super) fn drop_newer_than(&mut self, object: &K)
+    where
+        K: Project,
+    {
         let newer = |stored: &Arc<Row<K>>| {
             supersedes(stored.object.meta(), object.meta()) && !supersedes(object.meta(), stored.object.meta())
         };
@@ -319,8 +332,8 @@ fn sort_rows<K>(rows: &mut Vec<Arc<Row<K>>>) {
     *rows = keys.iter().map(|(_, position)| rows[*position].clone()).collect();
 }
 
-fn filters<K: Typed>() -> &'static [Filter] {
-    K::KIND.info().map_or(&[NAMESPACE], |info| info.filters)
+fn filters<K: Listed>() -> &'static [Filter] {
+    K::LIST.info().map_or(&[NAMESPACE], |info| info.filters)
 }
 
 /// Returns the entry of a row in [`Table::due`].
@@ -338,7 +351,7 @@ fn supersedes(new: &ObjectMeta, stored: &ObjectMeta) -> bool {
     }
 }
 
-impl<K: Typed> Default for Table<K> {
+impl<K: Listed> Default for Table<K> {
     fn default() -> Self {
         Self {
             order: Order::new(),

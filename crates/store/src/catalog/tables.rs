@@ -4,15 +4,15 @@ use super::{
     context::Context,
     project::Visible,
     restriction::LazyTable,
-    row::{Projection, RowKey},
+    row::{Projection, Row, RowKey},
     table::{ObjectId, RowUpdate, Table},
 };
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_api::access::Scope;
+use opsdeck_api::{access::Scope, member::is_share};
 use opsdeck_domain::{
     access::visibility::Visibility, incidents::evidence::log_rules::SavedRules, instances::active::InstanceChoice,
-    notifications::silences::Silences,
+    notifications::silences::Silences, shares::TeamShare,
 };
 use opsdeck_resources::{
     AIInsight, Anomaly, ApprovalPolicy, ApprovalRequest, AuditEvent, ChaosExperiment, ClusterRegistration, ConfigMap,
@@ -21,8 +21,17 @@ use opsdeck_resources::{
 };
 use std::{any::Any, sync::Arc};
 
+/// The value of a row: a stored object, or a share.
+pub trait Listed: Clone + 'static {
+    /// The kind whose list has the row.
+    const LIST: Kind;
+
+    /// Returns the computed values of a row, and those for limited callers if they differ.
+    fn compute(row: &Row<Self>, context: &Context<'_>) -> Projections;
+}
+
 /// Computes the row of an object.
-pub trait Project: Visible {
+pub trait Project: Visible + Listed {
     /// Returns the time for sorting and for the `from` and `to` filters.
     fn time(&self) -> Timestamp {
         self.created_or_zero()
@@ -56,8 +65,8 @@ macro_rules! kinds {
         pub struct Tables {
             /// The tables lack the rows outside this scope.
             pub(super) scope: Scope,
-            /// True for the writer, which also needs the shares that a cluster-wide caller lacks.
-            has_all_rows: bool,
+            /// Only the callers who cannot see an incident get its shares.
+            pub(super) shares: LazyTable<TeamShare>,
             /// The id and the visibility of each incident that has shares, by their name.
             pub(super) share_roots: imbl::OrdMap<String, (ObjectId, Visibility)>,
             pub(super) instance_choice: Arc<InstanceChoice>,
@@ -73,7 +82,7 @@ macro_rules! kinds {
             fn default() -> Self {
                 Self {
                     scope: Scope::Cluster,
-                    has_all_rows: true,
+                    shares: LazyTable::default(),
                     share_roots: imbl::OrdMap::new(),
                     instance_choice: Arc::default(),
                     own_namespace: None,
@@ -90,7 +99,7 @@ macro_rules! kinds {
             pub(super) fn with_scope(&self, scope: Scope) -> Self {
                 Self {
                     scope,
-                    has_all_rows: false,
+                    shares: self.shares.reset(),
                     share_roots: self.share_roots.clone(),
                     instance_choice: self.instance_choice.clone(),
                     own_namespace: self.own_namespace.clone(),
@@ -101,17 +110,9 @@ macro_rules! kinds {
                 }
             }
 
-            pub(super) fn with_all_rows(&self) -> Self {
-                Self {
-                    has_all_rows: true,
-                    ..self.with_scope(Scope::Cluster)
-                }
-            }
-
-            /// Returns None if no row of a kind is hidden.
-            fn limit(&self, kind: Kind) -> Option<&Scope> {
-                let has_shares = matches!(kind, Kind::Issue | Kind::AIInsight) && !self.share_roots.is_empty();
-                (!self.has_all_rows && (has_shares || self.scope != Scope::Cluster)).then_some(&self.scope)
+            /// Returns None if no stored object is hidden.
+            fn limit(&self) -> Option<&Scope> {
+                (self.scope != Scope::Cluster).then_some(&self.scope)
             }
 
             pub(super) fn own_namespace(&self) -> &str {
@@ -120,7 +121,7 @@ macro_rules! kinds {
 
             pub(super) fn any(&self, kind: Kind) -> &dyn AnyTable {
                 match kind {
-                    $(Kind::$kind => self.$table.get(self.limit(kind)),)*
+                    $(Kind::$kind => self.$table.get(self.limit()),)*
                 }
             }
 
@@ -131,9 +132,17 @@ macro_rules! kinds {
             }
         }
 
+        $(impl Listed for $kind {
+            const LIST: Kind = Kind::$kind;
+
+            fn compute(row: &Row<Self>, context: &Context<'_>) -> Projections {
+                compute_object(row, context)
+            }
+        })*
+
         $(impl Indexed for $kind {
             fn table(tables: &Tables) -> &Table<Self> {
-                tables.$table.get(tables.limit(Kind::$kind))
+                tables.$table.get(tables.limit())
             }
         })*
     };
@@ -162,11 +171,69 @@ kinds! {
     SourceRepository in repositories,
 }
 
-/// The computed values of a row, and those for limited callers if they differ.
-pub(super) type Projections = (Projection, Option<Projection>);
+pub type Projections = (Projection, Option<Projection>);
+
+fn compute_object<K: Project>(row: &Row<K>, context: &Context<'_>) -> Projections {
+    let mut projection = row.object.project(context);
+    let redacted = (row.redacted_object()).or(context.needs_redacted_row().then_some(&row.object));
+    let redacted = redacted.map(|object| object.project(&context.redacted()));
+    projection.visibility = row.object.visibility(context);
+    (projection, redacted)
+}
+
+// === impl Tables ===
+
+impl Tables {
+    /// Returns the shares of the scope. A role for the whole cluster has none.
+    pub(super) fn visible_shares(&self) -> &Table<TeamShare> {
+        self.shares.get(Some(&self.scope))
+    }
+
+    pub(super) fn all_shares(&self) -> &Table<TeamShare> {
+        self.shares.get(None)
+    }
+
+    /// Returns the table that has a row, if it exists.
+    pub(super) fn table_of(&self, (kind, (_, name)): &(Kind, ObjectId)) -> &dyn RowTable {
+        if *kind == Kind::Issue && is_share(name) {
+            return self.all_shares();
+        }
+        self.any(*kind)
+    }
+
+    pub(super) fn table_of_mut(&mut self, (kind, (_, name)): &(Kind, ObjectId)) -> &mut dyn RowTable {
+        if *kind == Kind::Issue && is_share(name) {
+            return self.shares.get_mut();
+        }
+        self.any_mut(*kind)
+    }
+
+    /// Returns the table of each kind, and that of all shares.
+    pub(super) fn row_tables(&self) -> impl Iterator<Item = (Kind, &dyn RowTable)> {
+        let stored = Kind::ALL
+            .into_iter()
+            .map(|kind| (kind, self.any(kind) as &dyn RowTable));
+        stored.chain([(Kind::Issue, self.all_shares() as &dyn RowTable)])
+    }
+}
+
+/// A table of objects or of shares, as the writer needs it.
+pub(super) trait RowTable: Any {
+    fn due(&self, now: Timestamp) -> Vec<ObjectId>;
+    fn next_change(&self) -> Option<Timestamp>;
+    fn item(&self, id: &ObjectId) -> Option<Bytes>;
+    /// Computes a row. Returns None if it was deleted.
+    fn compute(&self, id: &ObjectId, context: &Context<'_>) -> Option<Projections>;
+    fn project(&mut self, id: &ObjectId, projections: Projections, now: Timestamp) -> RowUpdate;
+    fn visibility(&self, id: &ObjectId) -> Option<Visibility>;
+    fn redacted_item(&self, id: &ObjectId) -> Option<Bytes>;
+    /// Returns whether a row looks the same to limited callers as in another version of the table.
+    fn redacted_row_equals(&self, other: &dyn RowTable, id: &ObjectId) -> bool;
+    fn set_revision_of(&mut self, visibility: Visibility, revision: u64);
+}
 
 /// A table of a kind that is only known at run time.
-pub(super) trait AnyTable: Any {
+pub(super) trait AnyTable: RowTable {
     fn upsert(&mut self, objects: Vec<Object>) -> Vec<ObjectId>;
     /// Removes rows that are newer than these objects. After a restore from a backup, the complete
     /// list is older than the stored rows.
@@ -177,24 +244,57 @@ pub(super) trait AnyTable: Any {
     fn metadata(&self, namespace: &str, name: &str) -> Option<&ObjectMeta>;
     fn object(&self, namespace: &str, name: &str) -> Option<Object>;
     fn newest(&self) -> Option<ObjectId>;
-    fn due(&self, now: Timestamp) -> Vec<ObjectId>;
-    fn next_change(&self) -> Option<Timestamp>;
-    fn item(&self, id: &ObjectId) -> Option<Bytes>;
     fn namespaces(&self) -> Vec<Arc<str>>;
     /// Calls `visit` with the search text and the item of each row.
     fn for_each_row(&self, visit: &mut dyn FnMut(&str, &Bytes));
-    /// Computes the row of an object. Returns None if it was deleted.
-    fn compute(&self, id: &ObjectId, context: &Context<'_>) -> Option<Projections>;
-    fn project(&mut self, id: &ObjectId, projections: Projections, now: Timestamp) -> RowUpdate;
     /// Computes the visibility of an object, whose row may be outdated.
     fn compute_visibility(&self, namespace: &str, name: &str, context: &Context<'_>) -> Option<Visibility>;
-    fn visibility(&self, id: &ObjectId) -> Option<Visibility>;
-    fn redacted_item(&self, id: &ObjectId) -> Option<Bytes>;
-    /// Returns whether a row looks the same to limited callers as in another version of the table.
-    fn redacted_row_equals(&self, other: &dyn AnyTable, id: &ObjectId) -> bool;
     fn set_revision(&mut self, revision: u64);
-    fn set_revision_of(&mut self, visibility: Visibility, revision: u64);
     fn revision(&self) -> u64;
+}
+
+// === impl RowTable ===
+
+impl<K: Listed> RowTable for Table<K> {
+    fn due(&self, now: Timestamp) -> Vec<ObjectId> {
+        Self::due(self, now)
+    }
+
+    fn next_change(&self) -> Option<Timestamp> {
+        Self::next_change(self)
+    }
+
+    fn item(&self, (namespace, name): &ObjectId) -> Option<Bytes> {
+        self.get(namespace, name).map(|row| row.item.clone())
+    }
+
+    fn compute(&self, (namespace, name): &ObjectId, context: &Context<'_>) -> Option<Projections> {
+        Some(K::compute(self.get(namespace, name)?, context))
+    }
+
+    fn project(&mut self, id: &ObjectId, (projection, redacted): Projections, now: Timestamp) -> RowUpdate {
+        let update = Self::project(self, id, projection, now);
+        self.project_redacted(id, redacted);
+        update
+    }
+
+    fn visibility(&self, (namespace, name): &ObjectId) -> Option<Visibility> {
+        self.get(namespace, name).map(|row| row.visibility())
+    }
+
+    fn redacted_item(&self, (namespace, name): &ObjectId) -> Option<Bytes> {
+        self.get(namespace, name).map(|row| row.redacted().item.clone())
+    }
+
+    fn redacted_row_equals(&self, other: &dyn RowTable, (namespace, name): &ObjectId) -> bool {
+        let other = (other as &dyn Any).downcast_ref::<Self>();
+        let rows = (self.get(namespace, name)).zip(other.and_then(|other| other.get(namespace, name)));
+        rows.is_some_and(|(row, other)| row.redacted().looks_like(other.redacted()))
+    }
+
+    fn set_revision_of(&mut self, visibility: Visibility, revision: u64) {
+        Self::set_revision_of(self, visibility, revision);
+    }
 }
 
 // === impl AnyTable ===
@@ -203,7 +303,7 @@ impl<K: Project> AnyTable for Table<K> {
     fn upsert(&mut self, objects: Vec<Object>) -> Vec<ObjectId> {
         let objects = objects.iter().filter_map(|object| K::of(object));
         let keyed = objects.map(|object| {
-            let key = RowKey::new(&**object, object.time(), object.nanosecond());
+            let key = RowKey::new(object.namespace(), object.name(), object.time(), object.nanosecond());
             (key, object.clone())
         });
         Self::upsert(self, keyed)
@@ -239,18 +339,6 @@ impl<K: Project> AnyTable for Table<K> {
         Self::newest(self).map(|row| row.key().id())
     }
 
-    fn due(&self, now: Timestamp) -> Vec<ObjectId> {
-        Self::due(self, now)
-    }
-
-    fn next_change(&self) -> Option<Timestamp> {
-        Self::next_change(self)
-    }
-
-    fn item(&self, (namespace, name): &ObjectId) -> Option<Bytes> {
-        self.get(namespace, name).map(|row| row.item.clone())
-    }
-
     fn namespaces(&self) -> Vec<Arc<str>> {
         Self::namespaces(self)
     }
@@ -259,41 +347,8 @@ impl<K: Project> AnyTable for Table<K> {
         self.iter().for_each(|row| visit(row.text(), &row.item));
     }
 
-    fn compute(&self, (namespace, name): &ObjectId, context: &Context<'_>) -> Option<Projections> {
-        let row = self.get(namespace, name)?;
-        let mut projection = row.object.project(context);
-        let redacted = (row.redacted_object()).or(context.needs_redacted_row().then_some(&row.object));
-        let redacted = redacted.map(|object| object.project(&context.redacted()));
-        projection.visibility = row.object.visibility(context);
-        Some((projection, redacted))
-    }
-
-    fn project(&mut self, id: &ObjectId, (projection, redacted): Projections, now: Timestamp) -> RowUpdate {
-        let update = Self::project(self, id, projection, now);
-        self.project_redacted(id, redacted);
-        update
-    }
-
     fn compute_visibility(&self, namespace: &str, name: &str, context: &Context<'_>) -> Option<Visibility> {
         Some(self.get(namespace, name)?.object.visibility(context))
-    }
-
-    fn visibility(&self, (namespace, name): &ObjectId) -> Option<Visibility> {
-        self.get(namespace, name).map(|row| row.visibility())
-    }
-
-    fn redacted_item(&self, (namespace, name): &ObjectId) -> Option<Bytes> {
-        self.get(namespace, name).map(|row| row.redacted().item.clone())
-    }
-
-    fn redacted_row_equals(&self, other: &dyn AnyTable, (namespace, name): &ObjectId) -> bool {
-        let other = (other as &dyn Any).downcast_ref::<Self>();
-        let rows = (self.get(namespace, name)).zip(other.and_then(|other| other.get(namespace, name)));
-        rows.is_some_and(|(row, other)| row.redacted().looks_like(other.redacted()))
-    }
-
-    fn set_revision_of(&mut self, visibility: Visibility, revision: u64) {
-        Self::set_revision_of(self, visibility, revision);
     }
 
     fn set_revision(&mut self, revision: u64) {

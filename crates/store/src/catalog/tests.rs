@@ -4,9 +4,13 @@ mod dependencies;
 mod listing;
 mod publishing;
 mod restriction;
+mod shares;
 mod updates;
 
-use super::{Context, Project, Projection, RowKey, Table, Tables, project::Visible, table::ObjectId};
+use super::{
+    Context, Listed, Project, Projection, Row, RowKey, Table, Tables, project::Visible, table::ObjectId,
+    tables::Projections,
+};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use opsdeck_domain::access::visibility::Visibility;
@@ -98,6 +102,14 @@ impl Visible for Thing {
     }
 }
 
+impl Listed for Thing {
+    const LIST: Kind = Self::KIND;
+
+    fn compute(row: &Row<Self>, context: &Context<'_>) -> Projections {
+        (row.object.project(context), None)
+    }
+}
+
 impl Project for Thing {
     fn project(&self, context: &Context<'_>) -> Projection {
         Projection::of(&self.item())
@@ -131,7 +143,10 @@ pub(super) fn apply(table: &mut Table<Thing>, things: Vec<Thing>, now: Timestamp
 }
 
 pub(super) fn keyed(thing: Thing) -> (RowKey, Arc<Thing>) {
-    (RowKey::new(&thing, thing.time(), thing.nanosecond()), Arc::new(thing))
+    (
+        RowKey::new(thing.namespace(), thing.name(), thing.time(), thing.nanosecond()),
+        Arc::new(thing),
+    )
 }
 
 pub(super) fn loaded(things: impl IntoIterator<Item = Thing>, now: Timestamp) -> Table<Thing> {

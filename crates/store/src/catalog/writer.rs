@@ -12,7 +12,7 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::member::is_share;
 use opsdeck_domain::access::visibility::Visibility;
-use opsdeck_resources::{Instance, Issue, Kind, PostMortem, RemediationPlan};
+use opsdeck_resources::{Instance, Kind, PostMortem, RemediationPlan};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Number of rows that are computed before they are stored. Limits memory during a bulk load.
@@ -92,6 +92,7 @@ impl Writer {
         }
         self.set_revisions(&changed);
         changed.restricted.retain(|row| row.id.0.info().is_some());
+        // A role for the whole cluster sees no shares.
         changed.all.retain(|(_, (_, name))| !is_share(name));
         changed
     }
@@ -100,22 +101,23 @@ impl Writer {
         let active_instance = Arc::default();
         for rows in rows.chunks(ROWS_PER_CHUNK) {
             let projections: Vec<_> = (rows.iter())
-                .map(|(kind, id)| {
+                .map(|row| {
                     let context = Context::new(&self.tables, now).with_active_instance(Arc::clone(&active_instance));
-                    let projections = self.tables.any(*kind).compute(id, &context);
+                    let projections = self.tables.table_of(row).compute(&row.1, &context);
                     (projections, context.into_dependencies())
                 })
                 .collect();
             for (row @ (kind, id), (projections, dependencies)) in rows.iter().zip(projections) {
                 let Some(projections) = projections else { continue };
                 self.dependencies.set(address(*kind, id), dependencies);
-                let update = self.tables.any_mut(*kind).project(id, projections, now);
+                let update = self.tables.table_of_mut(row).project(id, projections, now);
                 // If the item in lists is unchanged, the page of the object may still differ.
                 let is_new = edit.upserted.contains(row);
                 if is_new || update == RowUpdate::ItemChanged {
                     changed.all.push(row.clone());
                 }
-                let is_restricted_change = is_new || !self.tables.any(*kind).redacted_row_equals(before.any(*kind), id);
+                let is_restricted_change =
+                    is_new || !self.tables.table_of(row).redacted_row_equals(before.table_of(row), id);
                 if is_restricted_change {
                     changed.restricted.push(self.restricted_row(before, row));
                 }
@@ -126,11 +128,11 @@ impl Writer {
         }
     }
 
-    fn restricted_row(&self, before: &Tables, row @ (kind, id): &RowId) -> RestrictedRow {
+    fn restricted_row(&self, before: &Tables, row @ (_, id): &RowId) -> RestrictedRow {
         RestrictedRow {
             id: row.clone(),
-            before: before.any(*kind).visibility(id),
-            after: self.tables.any(*kind).visibility(id),
+            before: before.table_of(row).visibility(id),
+            after: self.tables.table_of(row).visibility(id),
         }
     }
 
@@ -141,18 +143,15 @@ impl Writer {
         for kind in &changed.kinds {
             self.tables.any_mut(*kind).set_revision(self.revision);
         }
-        let visibilities: BTreeSet<_> = (changed.restricted.iter())
-            .flat_map(|row| {
-                row.before
-                    .iter()
-                    .chain(&row.after)
-                    .map(|visibility| (row.id.0, visibility))
-            })
-            .collect();
-        for (kind, visibility) in visibilities {
-            self.tables
-                .any_mut(kind)
-                .set_revision_of(visibility.clone(), self.revision);
+        let mut known = BTreeSet::new();
+        for row in &changed.restricted {
+            let (kind, (_, name)) = &row.id;
+            for visibility in row.before.iter().chain(&row.after) {
+                if known.insert((*kind, is_share(name), visibility)) {
+                    let table = self.tables.table_of_mut(&row.id);
+                    table.set_revision_of(visibility.clone(), self.revision);
+                }
+            }
         }
     }
 
@@ -191,8 +190,9 @@ impl Writer {
                     Kind::PostMortem => &PostMortem::table(tables).get(namespace, name)?.object.spec.issue_ref,
                     _ => return None,
                 };
-                let issue = Issue::table(&self.tables).get(namespace, &issue_ref.name)?;
-                Some((Kind::Issue, issue.key().id()))
+                let incident = (Kind::Issue, (namespace.clone(), issue_ref.name.as_str().into()));
+                self.tables.table_of(&incident).item(&incident.1)?;
+                Some(incident)
             })
         });
         (objects.chain(newest).chain(any).chain(ready).chain(of_members))
@@ -204,13 +204,13 @@ impl Writer {
     }
 
     pub(super) fn changes(&self, rows: &[RowId]) -> Vec<RowChange> {
-        let change = |row @ (kind, id): &RowId| self.change(row, self.tables.any(*kind).item(id));
+        let change = |row: &RowId| self.change(row, self.tables.table_of(row).item(&row.1));
         rows.iter().map(change).collect()
     }
 
     pub(super) fn restricted_changes(&self, rows: Vec<RestrictedRow>) -> Vec<RestrictedChange> {
         let change = |RestrictedRow { id, before, after }| RestrictedChange {
-            change: self.change(&id, self.tables.any(id.0).redacted_item(&id.1)),
+            change: self.change(&id, self.tables.table_of(&id).redacted_item(&id.1)),
             before,
             after,
         };

@@ -13,16 +13,17 @@ use opsdeck_api::{
 use opsdeck_controllers::investigations::cipher;
 use opsdeck_domain::{
     incidents::record::owners::Owners,
+    shares::AnyIncident,
     views::analytics::{
         self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, Period,
         ReviewObjects, Scope, SummaryObjects,
     },
 };
 use opsdeck_resources::{
-    AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Issue, Kind, PostMortem,
-    RemediationPlan, Runbook, ServiceLevelObjective,
+    AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Kind, PostMortem, Runbook,
+    ServiceLevelObjective,
 };
-use opsdeck_store::catalog::{Indexed, Mark, Snapshot};
+use opsdeck_store::catalog::{IncidentRow, Indexed, Mark, Snapshot};
 
 const DEFAULT_TOP_RESOURCES: usize = 10;
 
@@ -40,14 +41,14 @@ pub(crate) async fn get_summary(request: ApiRequest) -> Result<Response, Error> 
     request
         .report(&KINDS, |request, snapshot| {
             let objects = SummaryObjects {
-                issues: snapshot.objects::<Issue>(),
-                plans: snapshot.objects::<RemediationPlan>(),
+                issues: snapshot.reported_incidents(),
+                plans: snapshot.reported_plans(),
                 postmortems: snapshot.objects::<PostMortem>(),
                 runbooks: snapshot.objects::<Runbook>(),
                 objectives: snapshot.objects::<ServiceLevelObjective>(),
                 approvals: snapshot.objects::<ApprovalRequest>(),
             };
-            let figures = analytics::summary(objects, find_by_name::<Issue>(snapshot), &scope(request));
+            let figures = analytics::summary(objects, &scope(request));
             request.json(&Single::<_, ()>::report("AnalyticsSummary", figures))
         })
         .await
@@ -102,7 +103,7 @@ pub(crate) async fn get_trends(request: ApiRequest) -> Result<Response, Error> {
                 Some("week") => Bucket::Week,
                 _ => Bucket::Day,
             };
-            let points = analytics::trends(snapshot.objects::<Issue>(), bucket, &scope_with_zone(request));
+            let points = analytics::trends(snapshot.reported_incidents(), bucket, &scope_with_zone(request));
             request.json(&List::whole("IssueTrends", points))
         })
         .await
@@ -120,7 +121,7 @@ pub(crate) async fn get_top_resources(request: ApiRequest) -> Result<Response, E
         .report(&[Kind::Issue], |request, snapshot| {
             let limit = request.params.positive_integer("limit");
             let limit = limit.unwrap_or(DEFAULT_TOP_RESOURCES);
-            let rows = analytics::top_resources(snapshot.objects(), limit, &scope(request));
+            let rows = analytics::top_resources(snapshot.reported_incidents(), limit, &scope(request));
             request.json(&List::whole("TopResources", rows))
         })
         .await
@@ -131,7 +132,7 @@ pub(crate) async fn get_top_resources(request: ApiRequest) -> Result<Response, E
 pub(crate) async fn get_remediation_stats(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::RemediationPlan, Kind::Issue], |request, snapshot| {
-            let rows = analytics::remediation_stats(snapshot.objects(), find_by_name(snapshot), &scope(request));
+            let rows = analytics::remediation_stats(snapshot.reported_plans(), &scope(request));
             request.json(&List::whole("RemediationStats", rows))
         })
         .await
@@ -144,7 +145,7 @@ pub(crate) async fn get_remediation_stats(request: ApiRequest) -> Result<Respons
 pub(crate) async fn get_runbook_stats(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::RemediationPlan], |request, snapshot| {
-            let rows = analytics::runbook_stats(snapshot.objects(), &scope(request));
+            let rows = analytics::runbook_stats(snapshot.reported_plans(), &scope(request));
             request.json(&List::whole("RunbookStats", rows))
         })
         .await
@@ -157,7 +158,7 @@ pub(crate) async fn get_runbook_stats(request: ApiRequest) -> Result<Response, E
 pub(crate) async fn get_fix_stats(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::RemediationPlan], |request, snapshot| {
-            let rows = analytics::fix_stats(snapshot.objects(), &scope(request));
+            let rows = analytics::fix_stats(snapshot.reported_plans(), &scope(request));
             request.json(&List::whole("FixStats", rows))
         })
         .await
@@ -253,8 +254,8 @@ pub(crate) async fn get_compliance(request: ApiRequest) -> Result<Response, Erro
             let period = Period::of(&scope, DEFAULT_COMPLIANCE_DAYS, request.now);
             let until = |snapshot: &Snapshot| {
                 let changes = [
-                    period.next_change(snapshot.objects::<Issue>(), &scope),
-                    period.next_change(snapshot.objects::<RemediationPlan>(), &scope),
+                    period.next_incident_change(snapshot.reported_incidents(), &scope),
+                    period.next_plan_change(snapshot.reported_plans(), &scope),
                     period.next_change(snapshot.objects::<ApprovalRequest>(), &scope),
                     period.next_change(snapshot.objects::<AuditEvent>(), &scope),
                 ];
@@ -262,8 +263,8 @@ pub(crate) async fn get_compliance(request: ApiRequest) -> Result<Response, Erro
             };
             request.conditional_until(&KINDS, until, |snapshot| {
                 let objects = ComplianceObjects {
-                    issues: snapshot.objects::<Issue>(),
-                    plans: snapshot.objects::<RemediationPlan>(),
+                    issues: snapshot.reported_incidents(),
+                    plans: snapshot.reported_plans(),
                     approvals: snapshot.objects::<ApprovalRequest>(),
                     events: snapshot.objects::<AuditEvent>(),
                     slas: snapshot.objects::<IncidentSLA>(),
@@ -283,10 +284,11 @@ pub(crate) async fn get_capacity(request: ApiRequest) -> Result<Response, Error>
             let scope = scope(request);
             let period = Period::until_now(&scope, DEFAULT_CAPACITY_DAYS, request.now);
             // A resource may be in another namespace than its incident.
-            let until = |snapshot: &Snapshot| period.next_change(snapshot.objects::<Issue>(), &Scope::default());
+            let until =
+                |snapshot: &Snapshot| period.next_incident_change(snapshot.reported_incidents(), &Scope::default());
             request.conditional_until(&[Kind::Issue, Kind::Deployment], until, |snapshot| {
                 let forecasts = analytics::capacity(
-                    snapshot.objects(),
+                    snapshot.reported_incidents(),
                     find_by_name::<Deployment>(snapshot),
                     &scope,
                     &period,
@@ -307,12 +309,12 @@ pub(crate) async fn get_cost(request: ApiRequest) -> Result<Response, Error> {
             let scope = scope(request);
             let period = Period::of(&scope, DEFAULT_COST_DAYS, request.now);
             let until = |snapshot: &Snapshot| {
-                analytics::next_change_of_cost(snapshot.objects(), snapshot.objects(), &scope, &period)
+                analytics::next_change_of_cost(snapshot.objects(), with_model_usage(snapshot), &scope, &period)
             };
             request.conditional_until(&[Kind::ConfigMap, Kind::Issue], until, |snapshot| {
                 let summary = analytics::cost(
                     snapshot.objects::<ConfigMap>(),
-                    snapshot.objects::<Issue>(),
+                    with_model_usage(snapshot),
                     &scope,
                     &period,
                 );
@@ -320,6 +322,13 @@ pub(crate) async fn get_cost(request: ApiRequest) -> Result<Response, Error> {
             })
         })
         .await
+}
+
+fn with_model_usage(snapshot: &Snapshot) -> impl Iterator<Item = AnyIncident<'_>> {
+    snapshot
+        .incidents()
+        .marked(&[Mark::ModelUsage])
+        .map(IncidentRow::incident)
 }
 
 /// Returns a function that finds an object by namespace and name.

@@ -48,7 +48,9 @@ fn export(request: &ApiRequest) -> Result<Response, Error> {
         let selection = request.selection::<AuditEvent>();
         request.params.check_filters(&opsdeck_api::audit::AUDIT_EVENTS)?;
         let permit = request.start_export()?;
-        let rows = request.sorted_rows::<AuditEvent>(snapshot, &selection, &|row| row.item.clone())?;
+        let rows = request
+            .sorted_page::<AuditEvent>(snapshot, &selection, (1, usize::MAX), &|row| row.item.clone())?
+            .rows;
         let time = request.now.strftime("%Y%m%d-%H%M%S");
         let file = format!("attachment; filename=audit-events-{time}.json");
         let headers = [(CONTENT_TYPE, "application/json"), (CONTENT_DISPOSITION, &*file)];

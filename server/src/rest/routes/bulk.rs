@@ -2,12 +2,13 @@
 
 use crate::rest::{
     Error,
+    incidents::find_incident,
     json::{Json, check_length},
-    listing::find,
     params::Params,
     request::ApiRequest,
     route::Attempt,
     routes::{acknowledgements, approvals::vote, incidents::triage_issue},
+    scope::only_a_share,
     translation::translate,
 };
 use axum::{Extension, response::Response};
@@ -25,8 +26,9 @@ use opsdeck_domain::{
     questions,
 };
 use opsdeck_resources::{Issue, Typed as _, vocabulary::VoteChoice};
+use opsdeck_store::catalog::{IncidentRow, OwnedIncident};
 use serde_json::{Map, Value};
-use std::{collections::BTreeSet, slice, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, slice, time::Duration};
 use tokio::time::Instant;
 
 const MAX_CONCURRENT_WRITES: usize = 8;
@@ -39,7 +41,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(10);
 const TOO_LATE: &str = "not started, because the other updates took too long; try this one again";
 
 /// Namespace and name of an incident, and the incident or the reason why it was not found.
-type BulkTarget = (String, String, Result<Arc<Issue>, Error>);
+type BulkTarget = (String, String, Result<OwnedIncident, Error>);
 
 /// Update several incidents
 ///
@@ -69,7 +71,10 @@ pub(crate) async fn update_incidents(
                 Ok(issue) if matches!(action, Triage::Acknowledge | Triage::Unacknowledge) => {
                     acknowledgements::change(request, issue, action, responder).await
                 }
-                Ok(issue) => triage_issue(request, issue, action).await,
+                Ok(OwnedIncident::Stored(issue)) => {
+                    triage_issue(request, issue, action).await.map(OwnedIncident::Stored)
+                }
+                Ok(OwnedIncident::Share(_)) => Err(only_a_share()),
                 Err(error) => Err(error),
             };
             let updated = result.as_ref().ok().cloned();
@@ -84,12 +89,12 @@ pub(crate) async fn update_incidents(
 }
 
 /// Tells what keeps ringing. It runs after all writes, because incidents can share an alert.
-async fn add_warnings(request: &ApiRequest, results: &mut [(BulkItem, Option<Arc<Issue>>)]) {
+async fn add_warnings(request: &ApiRequest, results: &mut [(BulkItem, Option<OwnedIncident>)]) {
     let (mut items, mut issues) = (Vec::new(), Vec::new());
     for (item, issue) in results {
-        if let Some(issue) = issue.as_deref() {
+        if let Some(issue) = &*issue {
             items.push(item);
-            issues.push(issue);
+            issues.push(issue.incident());
         }
     }
     let warnings = request
@@ -182,9 +187,9 @@ fn listed_incidents(request: &ApiRequest, items: Vec<ObjectName>) -> Result<Vec<
             return Err(Error::invalid(&field, phrase!("{field} is required")));
         }
         let namespace = namespace.filter(|namespace| !namespace.is_empty());
-        let issue = find::<Issue>(&snapshot, namespace.as_deref(), &name).map(|row| row.stored().clone());
+        let issue = find_incident(&snapshot, namespace.as_deref(), &name).map(IncidentRow::owned);
         let namespace = match &issue {
-            Ok(issue) => issue.namespace().to_owned(),
+            Ok(found) => found.incident().namespace().to_owned(),
             Err(_) => namespace.unwrap_or_default(),
         };
         if seen.insert((namespace.clone(), name.clone())) {
@@ -234,11 +239,11 @@ fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> 
         return Err(Error::invalid("filter", phrase!("invalid filter: {warning}")));
     }
     let snapshot = request.writable_snapshot();
-    let table = snapshot.table::<Issue>();
+    let table = snapshot.incidents();
     check_count(table.count(&selection), "filter")?;
     let targets = table.matching(&selection).map(|row| {
-        let issue = row.stored().clone();
-        (row.namespace().to_owned(), row.name().to_owned(), Ok(issue))
+        let key = row.key();
+        (key.namespace.to_string(), key.name.to_string(), Ok(row.owned()))
     });
     Ok(targets.collect())
 }

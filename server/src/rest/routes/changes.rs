@@ -15,10 +15,10 @@ use opsdeck_api::{
 use opsdeck_cluster::journal::Entry;
 use opsdeck_domain::{
     formats::duration::parse_typed,
-    incidents::record::{owners::Owners, status::is_open},
+    incidents::record::owners::Owners,
     views::changes::{Change, Culprits, MAX_UPGRADE_TIME, deploys_of, items_with_history},
 };
-use opsdeck_resources::{Typed as _, moment};
+use opsdeck_resources::moment;
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
 const DEFAULT_PERIOD: &str = "1h";
@@ -67,10 +67,9 @@ pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error>
         }
         retain_owned(&mut entries, request);
         let snapshot = request.snapshot();
-        let issues = snapshot
-            .believed_issues()
-            .filter(|it| is_open(it) || it.created_or_zero() >= since);
-        let culprits = Culprits::of(issues.take(MAX_INCIDENTS), snapshot.own_namespace());
+        let recent = (snapshot.believed_incidents()).take_while(|incident| incident.created() >= since);
+        let incidents = recent.chain(snapshot.open_incidents().filter(|incident| incident.created() < since));
+        let culprits = Culprits::of(incidents.take(MAX_INCIDENTS), snapshot.own_namespace());
         let incident = |entry: &Entry| culprits.incident(&entry.change, entry.verdict.as_deref()).cloned();
         let behind_incidents = entries.iter().filter(|entry| incident(entry).is_some()).count();
         let (metadata, page) = request.params.page_of(entries)?;

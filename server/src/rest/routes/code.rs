@@ -11,11 +11,8 @@ use opsdeck_api::{
 };
 use opsdeck_controllers::source_code::{in_time, release};
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_domain::{
-    incidents::evidence::{errors, redaction, report},
-    storage::wire,
-};
-use opsdeck_resources::{AIInsight, Issue, Typed as _};
+use opsdeck_domain::{incidents::evidence::errors, storage::wire};
+use opsdeck_resources::{AIInsight, Issue};
 
 const NO_TRACE: &str = "the incident has no stack trace with a file of the application";
 
@@ -28,11 +25,10 @@ pub(crate) async fn get_incident_code(Path(name): Path<String>, request: ApiRequ
     request.require_synced::<Issue>()?;
     request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
-    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
-    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let mut report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+    let incident = request.find_incident(&snapshot, &name)?.incident();
+    let mut report = incident.report(snapshot.unredacted_insight_of(incident), &request.scope());
     errors::read_traces(&mut report);
-    let log = report.main_error(&wire::resource(&issue.spec.resource));
+    let log = report.main_error(&wire::resource(incident.subject()));
     let code = request.read_code(log.ok_or_else(|| Error::not_found(NO_TRACE))?, &report);
     let body = request.json(&Single::<_, ()>::report("IncidentCode", code.await?))?;
     Ok(request.with_warnings(body))

@@ -17,6 +17,7 @@ use opsdeck_code_fixes::{
 use opsdeck_controllers::code_fixes::{cipher, freeze, runs};
 use opsdeck_domain::{access::audit::AuditAction, storage::cipher::Cipher};
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
+use opsdeck_store::catalog::IncidentRow;
 use std::sync::Arc;
 
 const NO_KEY: &str =
@@ -32,8 +33,14 @@ pub(crate) async fn list_code_fixes(Path(name): Path<String>, request: ApiReques
     request.require_synced::<Issue>()?;
     request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
-    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
-    let cipher = cipher(&request.app.fixes).await;
+    let IncidentRow::Stored(row) = request.find_incident(&snapshot, &name)? else {
+        let list = IncidentCodeFixes {
+            notice: Some(request.why_no_agent_for_share()),
+            ..IncidentCodeFixes::default()
+        };
+        return request.json(&Single::<_, ()>::report("IncidentCodeFixes", list));
+    };
+    let (issue, cipher) = (row.stored(), cipher(&request.app.fixes).await);
     let runs = cipher.map_or(Vec::new(), |cipher| runs(issue, &snapshot, &cipher));
     let mut list = IncidentCodeFixes {
         items: runs.iter().map(|stored| request.show_code_fix(stored)).collect(),

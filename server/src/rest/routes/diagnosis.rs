@@ -12,21 +12,22 @@ use opsdeck_api::{
     clue::Check,
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin, RelatedIncident},
     incident::IncidentEnding,
-    member::is_share,
 };
 use opsdeck_controllers::investigations::{cipher, runs};
 use opsdeck_domain::{
     fixes::earlier::{certainty_after, proven_restart},
     fleet::Summary,
     incidents::{
-        evidence::{earlier, errors, redaction, related, report},
+        evidence::{errors, redaction, related},
         record::{correction, ending, imports},
     },
+    shares::AnyIncident,
     storage::wire,
+    views,
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
 use opsdeck_store::{
-    catalog::{Selection, Snapshot},
+    catalog::{IncidentRow, Selection, Snapshot},
     fixes::commands::add_context,
 };
 
@@ -64,57 +65,64 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
 pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let cipher = cipher(&request.app.fixes).await;
     with_members(&request, &[Issue::KIND, AIInsight::KIND], |snapshot, fleet| {
-        let issue = request.find::<Issue>(snapshot, &name)?.stored();
-        let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-        let insight = insight.map(|row| &**row.stored());
-        let mut report = redaction::report_with_logs(issue, insight, &request.scope(), &request.scope_of_logs());
+        let incident = request.find_incident(snapshot, &name)?.incident();
+        let insight = snapshot.unredacted_insight_of(incident);
+        let mut report = incident.report_with_logs(insight, &request.scope(), &request.scope_of_logs());
         errors::read_traces(&mut report);
         if let Some(observed) = request.app.observed() {
             errors::mark_deleted_pods(&mut report, &observed.cluster);
         }
-        let error = report.main_error(&wire::resource(&issue.spec.resource));
+        let error = report.main_error(&wire::resource(incident.subject()));
         report.has_code = error.is_some_and(|log| request.has_code(log));
-        request.translate_report(&mut report, || report::phrases(issue, insight));
-        if is_share(issue.name()) {
-            report.ruled_out.extend(own_checks(&request, issue, insight));
-        }
+        request.translate_report(&mut report, || incident.phrases(insight));
         if let (Some(access), Some(fix)) = (&request.app.fixes.read_only_access, &mut report.fix) {
-            let facts = insight.and_then(|insight| report::stored(insight).command_facts);
-            add_context(access, fix, facts.unwrap_or_default());
+            add_context(access, fix, incident.command_facts(insight).unwrap_or_default());
         }
         let same_object = Selection::default()
-            .filter("namespace", [issue.namespace()])
-            .filter("resource", [issue.spec.resource.name.as_str()]);
-        let others = snapshot.table::<Issue>().matching(&same_object);
-        report.earlier = earlier::incidents(issue, others.map(|row| &*row.object));
-        let others = snapshot.table::<Issue>().matching(&same_object);
-        report.earlier_correction = correction::earlier(issue, others.map(|row| &*row.object));
-        report.probably_part_of = known_cause(&request, snapshot, issue);
+            .filter("namespace", [incident.namespace()])
+            .filter("resource", [incident.subject().name.as_str()]);
+        let others = || snapshot.incidents().matching(&same_object).map(IncidentRow::incident);
+        report.earlier = views::related::earlier(incident, others());
+        if let Some(issue) = incident.source_issue() {
+            report.earlier_correction = correction::earlier(issue, others().filter_map(AnyIncident::source_issue));
+            report.probably_part_of = known_cause(&request, snapshot, issue);
+            report.links = request.incident_links(issue, &report);
+        }
         if report.probably_part_of.is_some() {
             // The check covers only the callees of the same namespace.
             report.inconclusive.retain(|it| it.check != Check::Calls);
         }
-        if let Some(last) = report.earlier.first() {
-            let plans = request.app.fixes.plans(snapshot);
-            let own = plans.iter().filter(|plan| plan.object.namespace() == issue.namespace());
-            report.proven_restart = proven_restart(issue, last, own.map(|plan| &*plan.record));
+        match incident {
+            AnyIncident::Share(_) => report.ruled_out.extend(own_checks(&request, incident)),
+            AnyIncident::Stored(issue) => {
+                add_results_of_fixes(&mut report, &request, snapshot, issue);
+                if let Some(cipher) = &cipher {
+                    let newest = runs(issue, snapshot, cipher).into_iter().find_map(|it| it.run.finding);
+                    report.has_model_finding =
+                        newest.is_some_and(|it| it.verdict.is_none_or(|verdict| verdict.correct));
+                }
+                report.failed_elsewhere =
+                    fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
+            }
         }
-        if ending::of(issue) == Some(IncidentEnding::Fixed) {
-            let plans = request.app.fixes.plans(snapshot);
-            let last = plans.iter().rfind(|plan| {
-                let is_own = plan.object.namespace() == issue.namespace() && plan.record.incident.name == issue.name();
-                is_own && plan.record.is_attempt()
-            });
-            report.certainty = certainty_after(last.map(|plan| &*plan.record), report.certainty);
-        }
-        if let Some(cipher) = &cipher {
-            let newest = runs(issue, snapshot, cipher).into_iter().find_map(|it| it.run.finding);
-            report.has_model_finding = newest.is_some_and(|it| it.verdict.is_none_or(|verdict| verdict.correct));
-        }
-        report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
-        report.links = request.incident_links(issue, &report);
         request.json(&Single::<_, ()>::report("IncidentDiagnosis", report))
     })
+}
+
+fn add_results_of_fixes(report: &mut IncidentDiagnosis, request: &ApiRequest, snapshot: &Snapshot, issue: &Issue) {
+    if let Some(last) = report.earlier.first() {
+        let plans = request.app.fixes.plans(snapshot);
+        let own = plans.iter().filter(|plan| plan.object.namespace() == issue.namespace());
+        report.proven_restart = proven_restart(issue, last, own.map(|plan| &*plan.record));
+    }
+    if ending::of(issue) == Some(IncidentEnding::Fixed) {
+        let plans = request.app.fixes.plans(snapshot);
+        let last = plans.iter().rfind(|plan| {
+            let is_own = plan.object.namespace() == issue.namespace() && plan.record.incident.name == issue.name();
+            is_own && plan.record.is_attempt()
+        });
+        report.certainty = certainty_after(last.map(|plan| &*plan.record), report.certainty);
+    }
 }
 
 /// Returns the incident behind an alert or a declaration, if the caller may see it.
@@ -122,8 +130,7 @@ fn known_cause(request: &ApiRequest, snapshot: &Snapshot, issue: &Issue) -> Opti
     let observed = request.app.observed()?;
     related::findings(issue, &observed.diagnosis.findings).find_map(|finding| {
         let selection = Selection::default().filter("resource", [finding.resource.name.as_str()]);
-        let issues = snapshot.table::<Issue>().matching(&selection).map(|row| &*row.object);
-        related::incident_of(finding, issues.filter(|it| snapshot.believes(it)))
+        views::related::of_finding(finding, snapshot.believed(snapshot.incidents().matching(&selection)))
     })
 }
 

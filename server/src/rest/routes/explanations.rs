@@ -18,6 +18,7 @@ use opsdeck_domain::{
         evidence::redaction,
         explanations::{self, ExplanationRecord},
     },
+    shares,
 };
 use opsdeck_resources::Issue;
 
@@ -34,18 +35,22 @@ const PREVIEW: &str = "The preview contacts no model. Start `opsdeck serve` with
 )]
 pub(crate) async fn list_explanations(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
-    let issue = request.find::<Issue>(&request.snapshot(), &name)?.stored().clone();
-    let records = explanations::records(&issue).into_iter();
+    let found = request.find_incident(&request.snapshot(), &name)?.owned();
+    let incident = found.incident();
+    let records = incident.source_issue().into_iter().flat_map(explanations::records);
     let mut list = IncidentExplanations {
         items: records.map(|record| record.into_item(request.now)).collect(),
         ..IncidentExplanations::default()
     };
     if let Some(explainer) = &request.app.explainer {
         list.model = Some(explainer.model.name().to_owned());
-        let id = current_id(&issue, request.unrestricted_catalog());
-        if explanations::existing(&issue, &id, request.now).is_none() {
-            list.notice = request.why_no_question(explainer, &issue).await;
+        if let Some(issue) = incident.stored()
+            && explanations::existing(issue, &current_id(issue, request.unrestricted_catalog()), request.now).is_none()
+        {
+            list.notice = request.why_no_question(explainer, issue).await;
             list.accepts_requests = list.notice.is_none();
+        } else if incident.stored().is_none() {
+            list.notice = Some(shares::only_a_part());
         }
     } else if request.app.about.source == "preview" {
         list.notice = Some(PREVIEW.into());

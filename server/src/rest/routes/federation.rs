@@ -15,9 +15,9 @@ use opsdeck_domain::{
     },
     incidents::record::status::CLOSED_STATES,
 };
-use opsdeck_resources::{ClusterRegistration, Issue, Kind, Typed as _};
+use opsdeck_resources::{ClusterRegistration, Kind, Typed as _};
 use opsdeck_store::{
-    catalog::{Page, Row, Selection, Snapshot},
+    catalog::{Mark, Page, Row, Selection, Snapshot},
     json::to_bytes,
 };
 
@@ -41,15 +41,14 @@ fn status(request: &ApiRequest) -> Result<Response, Error> {
         let (stale, others): (Vec<_>, Vec<_>) = clusters.partition(|cluster| is_stale(cluster, snapshot, fleet));
         let mut counts = federation::count_by_health(others);
         counts.offline += stale.len() as u64;
-        let issues = snapshot.table::<Issue>();
         let ended = CLOSED_STATES.iter().map(|state| state.as_str());
-        let ended = issues.count(&Selection::default().filter("state", ended));
+        let ended = snapshot.incidents().count(&Selection::default().filter("state", ended));
         let status = FederationStatus {
             total_clusters: counts.total(),
             connected_clusters: counts.connected(),
             degraded_clusters: counts.degraded,
             disconnected_clusters: counts.offline,
-            total_active_issues: (issues.len() - ended) as u64,
+            total_active_issues: (snapshot.count(Kind::Issue) - ended) as u64,
         };
         request.json(&Single::<_, ()>::report("FederationStatus", status))
     })
@@ -101,7 +100,7 @@ pub(crate) async fn list_correlations(request: ApiRequest) -> Result<Response, E
 
 fn correlations(request: &ApiRequest) -> Result<Response, Error> {
     with_members(request, &[Kind::Issue], |snapshot, fleet| {
-        let of_operator = federation::correlations(snapshot.objects::<Issue>());
+        let of_operator = federation::correlations(snapshot.issues_with(&[Mark::Correlated]));
         let groups = fleet.into_iter().flat_map(|fleet| fleet.status().groups);
         let items = of_operator.iter().map(item).chain(groups.map(group_item)).collect();
         request.json(&List::whole("FederationCorrelations", items))

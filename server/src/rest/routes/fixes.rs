@@ -9,6 +9,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     fixes::{FixSubject, Plan, Proposed},
     questions,
+    shares::AnyIncident,
 };
 use opsdeck_resources::{Action, Issue, RemediationPlan, Typed as _};
 
@@ -21,8 +22,11 @@ use opsdeck_resources::{Action, Issue, RemediationPlan, Typed as _};
 )]
 pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
-    let issue = request.find::<Issue>(&request.snapshot(), &name)?.object.clone();
-    let mut fixes = request.fixes().list(&issue).await;
+    let snapshot = request.snapshot();
+    let mut fixes = match request.find_incident(&snapshot, &name)?.incident() {
+        AnyIncident::Stored(issue) => request.fixes().list(issue).await,
+        AnyIncident::Share(share) => request.fixes().list_of_share(share).await,
+    };
     request.translate_fixes(&mut fixes);
     request.json(&Single::<_, ()>::report("IncidentFixes", fixes))
 }

@@ -4,8 +4,8 @@ use crate::rest::{Error, freshness::Freshness, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
 use opsdeck_api::{List, change::ChangeItem, history::IncidentEvent, phrase};
-use opsdeck_domain::{history, incidents::record::status};
-use opsdeck_resources::{Issue, Kind, RemediationPlan, Typed as _};
+use opsdeck_domain::{history, shares::AnyIncident};
+use opsdeck_resources::{Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{fixes::of_incident, history::sources};
 
 /// The latest changes of the workload that count for an incident.
@@ -40,15 +40,15 @@ pub(crate) async fn list_incident_events(Path(name): Path<String>, request: ApiR
     let freshness = Freshness::of(SOURCES, &*request.app.source)?;
     let respond = move |request: &ApiRequest| {
         let snapshot = request.snapshot();
-        let issue = match request.find::<Issue>(&snapshot, &name) {
+        let incident = match request.find_incident(&snapshot, &name) {
             // Only released routes have to call an incident an issue.
             Err(error) if error.status() == StatusCode::NOT_FOUND => {
                 return Err(Error::not_found(phrase!("incident not found: {name}")));
             }
-            found => &found?.object,
+            found => found?.incident(),
         };
-        let mut sources = sources(&snapshot, issue, request.scope());
-        sources.deploys = deploys(request, issue);
+        let mut sources = sources(&snapshot, incident, request.scope());
+        sources.deploys = deploys(request, incident);
         page(request, history::events(&sources))
     };
     Ok(freshness.add_headers(request.run_blocking(respond).await?))
@@ -79,8 +79,8 @@ pub(crate) async fn list_fix_events(Path(name): Path<String>, request: ApiReques
 }
 
 /// Returns the changes of the incident's object during its outages, oldest first.
-fn deploys(request: &ApiRequest, issue: &Issue) -> Vec<ChangeItem> {
-    let (outage, subject) = (status::outage(issue), &issue.spec.resource);
+fn deploys(request: &ApiRequest, incident: AnyIncident<'_>) -> Vec<ChangeItem> {
+    let (outage, subject) = (incident.outage(), incident.subject());
     let mut entries = request.journal_entries(|change| {
         change.resource.key() == (&*subject.kind, &*subject.namespace, &*subject.name)
             && change.time >= Some(outage.began_at)

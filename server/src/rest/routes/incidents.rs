@@ -4,7 +4,9 @@ use crate::rest::{
     Error,
     freshness::Freshness,
     json::{Json, check_length, reason},
+    listing::object_body,
     request::ApiRequest,
+    response::json_bytes,
 };
 use axum::{extract::Path, response::Response};
 use jiff::{SignedDuration, Timestamp};
@@ -20,10 +22,11 @@ use opsdeck_api::{
 use opsdeck_domain::{
     incidents::{
         people::triage::{self, AlreadyResolved, Triage},
-        record::history::state_history,
+        record::history::{own_states, state_history},
     },
-    notifications::{reminder, view},
+    notifications::reminder,
     questions,
+    shares::{self, AnyIncident},
 };
 use opsdeck_resources::{Address, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::catalog::{Selection, Snapshot, project};
@@ -37,13 +40,20 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
     responses((status = 200, body = List<IncidentItem>)),
 )]
 pub(crate) async fn list_incidents(request: ApiRequest) -> Result<Response, Error> {
-    request.list::<Issue>().await
+    let (request, selection) = request.with_selection::<Issue>().await?;
+    request
+        .run_list::<Issue>(selection, ApiRequest::incidents_selected)
+        .await
 }
 
 /// Get an incident
 #[utoipa::path(get, path = "/incidents/{name}", responses((status = 200, body = Single<IncidentItem>)))]
 pub(crate) async fn get_incident(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object::<Issue>(&name)
+    request.conditional(&[Issue::KIND], |snapshot| {
+        let row = request.find_incident(snapshot, &name)?;
+        let (item, metadata) = (request.incident_item(snapshot, row), row.incident().metadata());
+        Ok(json_bytes(object_body::<Issue>(&item, Some(&item), Some(&metadata))))
+    })
 }
 
 /// Get the timeline of an incident
@@ -55,11 +65,11 @@ pub(crate) async fn get_incident_timeline(Path(name): Path<String>, request: Api
     request.conditional(&[PostMortem::KIND, Issue::KIND], |snapshot| {
         let rows: Vec<_> = (snapshot.table::<PostMortem>()).matching(&selection).collect();
         check_unambiguous(&name, rows.iter().map(|row| row.namespace()))?;
-        let issue = match rows.first() {
-            Some(row) => snapshot.table::<Issue>().get(row.namespace(), &name),
-            None => request.find::<Issue>(snapshot, &name).ok(),
+        let incident = match rows.first() {
+            Some(row) => snapshot.incidents().get(row.namespace(), &name),
+            None => request.find_incident(snapshot, &name).ok(),
         };
-        let notifications = issue.map(|row| view::timeline(&row.object, &request.scope()));
+        let notifications = incident.map(|row| row.incident().deliveries().timeline(&request.scope()));
         let notifications = notifications.unwrap_or_default();
         if rows.is_empty() && notifications.is_empty() {
             return Err(Error::not_found(phrase!("no timeline found for issue: {name}")));
@@ -91,19 +101,22 @@ pub(crate) async fn get_incident_notifications(
 ) -> Result<Response, Error> {
     let freshness = Freshness::of(&[Issue::KIND], &*request.app.source)?;
     let snapshot = request.snapshot();
-    let issue = &request.find::<Issue>(&snapshot, &name)?.object;
-    let mut notice = request.why_no_notifications();
-    if notice.is_none() && !view::is_anybody_told(issue) {
-        notice = Some(request.why_nobody_is_told(issue).await);
+    let incident = request.find_incident(&snapshot, &name)?.incident();
+    let (mut notice, deliveries) = (request.why_no_notifications(), incident.deliveries());
+    if notice.is_none() && !deliveries.is_anybody_told() {
+        notice = Some(match incident {
+            AnyIncident::Stored(issue) => request.why_nobody_is_told(issue).await,
+            AnyIncident::Share(_) => shares::no_page(),
+        });
     }
     let teams = request
-        .read_alerts(&[&**issue], &request.responder(), |reader| reader.team())
+        .read_alerts(&[incident], &request.responder(), |reader| reader.team())
         .await;
     let notifications = IncidentNotifications {
         team: teams.into_iter().flatten().flatten().next(),
-        deliveries: view::deliveries(issue, &request.scope()),
+        deliveries: deliveries.list(&request.scope()),
         notice: notice.unwrap_or_default(),
-        ..reminder::progress(issue)
+        ..incident.source_issue().map(reminder::progress).unwrap_or_default()
     };
     let response = request.json(&Single::<_, ()>::report("IncidentNotifications", notifications))?;
     Ok(freshness.add_headers(response))
@@ -115,13 +128,16 @@ pub(crate) async fn get_incident_notifications(
 #[utoipa::path(get, path = "/incidents/{name}/history", responses((status = 200, body = List<StatePeriod>)))]
 pub(crate) async fn get_incident_history(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.conditional(&[Issue::KIND, RemediationPlan::KIND, AuditEvent::KIND], |snapshot| {
-        let issue = &request.find::<Issue>(snapshot, &name)?.object;
+        let incident = request.find_incident(snapshot, &name)?.incident();
         let related = Selection::default()
-            .filter("issue", [issue.name()])
-            .filter("namespace", [issue.namespace()]);
+            .filter("issue", [incident.name()])
+            .filter("namespace", [incident.namespace()]);
         let plans = snapshot.table::<RemediationPlan>().matching(&related);
         let events = snapshot.table::<AuditEvent>().matching(&related);
-        let periods = state_history(issue, plans.map(|row| &*row.object), events.map(|row| &*row.object));
+        let periods = match incident.source_issue() {
+            Some(issue) => state_history(issue, plans.map(|row| &*row.object), events.map(|row| &*row.object)),
+            None => own_states(&incident.typed(request.now)),
+        };
         request.json(&List::whole("IncidentHistory", periods))
     })
 }
@@ -315,8 +331,8 @@ async fn wait_for_resolver(request: &ApiRequest, address: &Address) -> Option<Al
 fn of_incident(request: &ApiRequest, mut name: String) -> Result<(String, Selection), Error> {
     let (snapshot, mut namespace) = (request.snapshot(), request.params.get("namespace"));
     if name.starts_with(opsdeck_api::incident::NUMBER_PREFIX) {
-        let issue = &request.find::<Issue>(&snapshot, &name)?.object;
-        (name, namespace) = (issue.name().to_owned(), Some(issue.namespace()));
+        let incident = request.find_incident(&snapshot, &name)?.incident();
+        (name, namespace) = (incident.name().to_owned(), Some(incident.namespace()));
     }
     let selection = Selection::default().filter("issue", [name.as_str()]);
     Ok((name, selection.filter("namespace", namespace)))

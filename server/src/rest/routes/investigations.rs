@@ -11,10 +11,11 @@ use opsdeck_controllers::investigations::{StoredRun, cipher, prepare, runs};
 use opsdeck_domain::{
     access::audit::AuditAction,
     investigations::{Run, record},
+    shares,
     storage::cipher::Cipher,
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
-use opsdeck_store::catalog::Snapshot;
+use opsdeck_store::catalog::{IncidentRow, Snapshot};
 use std::{sync::Arc, time::Duration};
 
 /// The time until the object of another replica is in the catalog.
@@ -32,17 +33,21 @@ const CREATION_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn list_investigations(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     let snapshot = request.snapshot();
-    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
-    let cipher = cipher(&request.app.fixes).await;
-    let runs = cipher.map_or(Vec::new(), |cipher| runs(issue, &snapshot, &cipher));
     let mut list = IncidentInvestigations {
         model: request.explainer().ok().map(|it| it.model.name().to_owned()),
-        items: runs.iter().map(|stored| request.show_run(stored)).collect(),
         ..IncidentInvestigations::default()
     };
-    if list.model.is_some() && !runs.iter().any(is_running) {
-        list.notice = prepare(issue, &snapshot, &request.fixes(), request.now).await.err();
-        list.accepts_requests = list.notice.is_none();
+    // A share has no runs, and nobody can start one for it.
+    if let IncidentRow::Stored(row) = request.find_incident(&snapshot, &name)? {
+        let (issue, cipher) = (row.stored(), cipher(&request.app.fixes).await);
+        let runs = cipher.map_or(Vec::new(), |cipher| runs(issue, &snapshot, &cipher));
+        list.items = runs.iter().map(|stored| request.show_run(stored)).collect();
+        if list.model.is_some() && !runs.iter().any(is_running) {
+            list.notice = prepare(issue, &snapshot, &request.fixes(), request.now).await.err();
+            list.accepts_requests = list.notice.is_none();
+        }
+    } else if list.model.is_some() {
+        list.notice = Some(shares::only_a_part());
     }
     request.json(&Single::<_, ()>::report("IncidentInvestigations", list))
 }

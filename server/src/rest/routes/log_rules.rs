@@ -13,17 +13,15 @@ use opsdeck_domain::{
     access::audit::AuditAction,
     formats::text::{printable, typed_line},
     incidents::{
-        evidence::{
-            log_rules::{
-                self, patterns,
-                stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
-            },
-            redaction, report,
+        evidence::log_rules::{
+            self, patterns,
+            stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
         },
         people::judgement,
         record::correction::MAX_CAUSE_CHARS,
     },
     questions::{self, Question},
+    shares::AnyIncident,
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
 
@@ -74,20 +72,21 @@ pub(crate) async fn get_incident_patterns(Path(name): Path<String>, request: Api
     request.require_synced::<Issue>()?;
     request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
-    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
+    let incident = request.find_incident(&snapshot, &name)?.incident();
     let text = request.params.get("text");
     if text.is_some_and(|it| it.chars().count() > MAX_TEXT_CHARS) {
         return Err(Error::invalid("text", "the text is too long: use up to 200 characters"));
     }
-    let found = patterns_of(&request, issue, text);
+    let found = patterns_of(&request, incident, text);
     Ok(request.with_warnings(request.json(&Single::<_, ()>::report("IncidentPatterns", found))?))
 }
 
-fn patterns_of(request: &ApiRequest, issue: &Issue, text: Option<&str>) -> IncidentPatterns {
+fn patterns_of(request: &ApiRequest, incident: AnyIncident<'_>, text: Option<&str>) -> IncidentPatterns {
     let snapshot = request.snapshot();
-    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
-    patterns::of(&report, text)
+    patterns::of(
+        &incident.report(snapshot.unredacted_insight_of(incident), &request.scope()),
+        text,
+    )
 }
 
 /// Name the cause of an incident
@@ -141,7 +140,7 @@ pub(crate) async fn name_incident_cause(
 fn question_about(request: &ApiRequest, issue: &Issue, rule: &LogRule) -> Option<Question> {
     match visible(request).iter().find(|it| it.id == rule.id) {
         Some(old) => questions::replaced_rule(old, rule),
-        None => questions::unmatched_rule(&patterns_of(request, issue, Some(&rule.text))),
+        None => questions::unmatched_rule(&patterns_of(request, issue.into(), Some(&rule.text))),
     }
 }
 

@@ -5,16 +5,11 @@ use axum::{extract::Path, response::Response};
 use opsdeck_api::{Phrase, Single, log::PodLog, phrase};
 use opsdeck_cluster::log_reader::{Interruption, LogError, RawLog};
 use opsdeck_domain::{
-    incidents::{
-        evidence::{
-            logs::{self, LogChoice},
-            redaction, report,
-        },
-        record::status::is_open,
-    },
+    incidents::evidence::logs::{self, LogChoice},
     masking::Unmasked,
+    shares::AnyIncident,
 };
-use opsdeck_resources::{AIInsight, Issue, Typed as _};
+use opsdeck_resources::{AIInsight, Issue};
 
 /// More than a response shows, so that the start of a credential with several lines is included.
 const TAIL_LINES: usize = 400;
@@ -50,10 +45,12 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     request.require_synced::<Issue>()?;
     request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
-    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
-    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let insight = insight.map(|row| &**row.stored());
-    let report = redaction::report_with_logs(issue, insight, &request.scope(), &request.scope_of_logs());
+    let incident = request.find_incident(&snapshot, &name)?.incident();
+    let report = incident.report_with_logs(
+        snapshot.unredacted_insight_of(incident),
+        &request.scope(),
+        &request.scope_of_logs(),
+    );
     let choice = LogChoice {
         pod: request.params.get("pod"),
         container: request.params.get("container"),
@@ -62,9 +59,9 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let lines = request.params.positive_integer("lines").unwrap_or(logs::DEFAULT_LINES);
     let filter = request.params.get("filter").unwrap_or_default().to_owned();
     let tail = if filter.is_empty() { TAIL_LINES } else { FILTERED_LINES };
-    let mut log = logs::select(&report, issue.namespace(), is_open(issue), choice).map_err(not_found)?;
+    let mut log = logs::select(&report, incident.namespace(), incident.is_open(), choice).map_err(not_found)?;
     let (mut lacks_start, mut gaps) = (false, Vec::<Phrase>::new());
-    let (text, credentials) = match read_current(&request, issue, &log, tail).await {
+    let (text, credentials) = match read_current(&request, incident, &log, tail).await {
         Ok(current) => {
             lacks_start = current.lacks_start;
             gaps.extend(current.interruptions.into_iter().map(describe));
@@ -74,7 +71,7 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
         }
         Err(error) => {
             log.notice = Some(phrase!("These lines were stored by the diagnosis, because {error}."));
-            let stored = logs::stored(&report, &log).or_else(|| recorded(&request, issue.namespace(), &mut log));
+            let stored = logs::stored(&report, &log).or_else(|| recorded(&request, incident.namespace(), &mut log));
             let stored = stored.map(|text| (Unmasked::from(text.as_str()), Default::default()));
             stored.ok_or_else(|| match error {
                 LogError::Missing(cause) => {
@@ -84,7 +81,7 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
             })?
         }
     };
-    let namespace = issue.namespace().to_owned();
+    let namespace = incident.namespace().to_owned();
     let respond = move |request: &ApiRequest| {
         let credentials = request.app.credentials(&namespace).and(&credentials);
         log.lines = logs::masked_end(&text, &filter, lines, &credentials);
@@ -99,12 +96,17 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     request.run_blocking(respond).await
 }
 
-async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog, lines: usize) -> Result<RawLog, LogError> {
-    let (namespace, container) = (issue.namespace(), log.container.as_deref());
+async fn read_current(
+    request: &ApiRequest,
+    incident: AnyIncident<'_>,
+    log: &PodLog,
+    lines: usize,
+) -> Result<RawLog, LogError> {
+    let (namespace, container) = (incident.namespace(), log.container.as_deref());
     match &request.app.logs {
         None => Err(LogError::Missing(NO_READER.into())),
         // The pods of a StatefulSet keep their names, so an old incident would give lasting access.
-        Some(_) if !is_open(issue) => Err(LogError::Missing(RESOLVED.into())),
+        Some(_) if !incident.is_open() => Err(LogError::Missing(RESOLVED.into())),
         Some(_) if !request.may_read_logs(namespace) => Err(LogError::Missing(NO_ROLE.into())),
         Some(reader) => {
             let turn = request.app.load_limits.logs.acquire(&request.team(), namespace).await;

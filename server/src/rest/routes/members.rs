@@ -14,13 +14,11 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     formats::duration::later,
-    incidents::{
-        evidence::{members, redaction, report},
-        record::status,
-    },
+    incidents::evidence::{members, redaction},
+    shares::AnyIncident,
     storage::wire,
 };
-use opsdeck_resources::{AIInsight, Issue, Typed as _};
+use opsdeck_resources::Issue;
 use std::collections::BTreeSet;
 
 /// List the workloads of a shared incident
@@ -40,17 +38,21 @@ use std::collections::BTreeSet;
 pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     let snapshot = request.snapshot();
-    let issue = match request.find::<Issue>(&snapshot, &name) {
+    let incident = match request.find_incident(&snapshot, &name) {
         // Only released routes have to call an incident an issue.
         Err(error) if error.status() == StatusCode::NOT_FOUND => {
             return Err(Error::not_found(phrase!("incident not found: {name}")));
         }
-        found => found?.stored(),
+        found => found?.incident(),
     };
-    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let stored = members::stored(insight.map(|row| &**row.stored()));
-    let mut all = members::of(issue, redaction::members(stored, &request.scope()));
-    request.fixes().add_fixes(&mut all, status::closed_at(issue)).await;
+    let mut all = redaction::members(
+        incident.members(snapshot.unredacted_insight_of(incident)),
+        &request.scope(),
+    );
+    if let Some(issue) = incident.source_issue() {
+        all = members::of(issue, all);
+    }
+    request.fixes().add_fixes(&mut all, incident.closed_at()).await;
     all.sort_by_key(|it| {
         (
             it.recovered_at.is_some(),
@@ -69,7 +71,7 @@ pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) 
         .iter_mut()
         .flat_map(|it| &mut it.fix)
         .for_each(|fix| request.translate_fix(fix));
-    let is_open = status::is_open(issue);
+    let is_open = incident.is_open();
     request
         .run_blocking(move |request| {
             if is_open {
@@ -88,9 +90,9 @@ pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) 
 }
 
 /// Returns what the present data of a team rule out, while a cause elsewhere affects its workloads.
-pub(super) fn own_checks(request: &ApiRequest, share: &Issue, insight: Option<&AIInsight>) -> Vec<IncidentCheck> {
-    let (mut members, namespace) = (members::stored(insight), share.namespace());
-    let is_outside = status::is_open(share) && members.iter().all(|member| member.change.is_none());
+pub(super) fn own_checks(request: &ApiRequest, share: AnyIncident<'_>) -> Vec<IncidentCheck> {
+    let (mut members, namespace) = (share.members(None), share.namespace());
+    let is_outside = share.is_open() && members.iter().all(|member| member.change.is_none());
     if !is_outside || members.is_empty() || request.app.observed().is_none() {
         return Vec::new();
     }
@@ -114,7 +116,7 @@ pub(super) fn own_checks(request: &ApiRequest, share: &Issue, insight: Option<&A
     let check = |(check, text): (Check, Phrase)| IncidentCheck {
         check,
         text: translate(&text, request.language()),
-        object: wire::resource(&share.spec.resource),
+        object: wire::resource(share.subject()),
     };
     results.into_iter().map(check).collect()
 }

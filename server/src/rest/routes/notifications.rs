@@ -106,9 +106,6 @@ impl ApiRequest {
 
     /// Returns the reason why no message about an incident was sent.
     pub(super) async fn why_nobody_is_told(&self, issue: &Issue) -> Phrase {
-        if opsdeck_api::member::is_share(opsdeck_resources::Typed::name(issue)) {
-            return opsdeck_domain::views::shares::no_page();
-        }
         let (channels, routes) = self.channels_for_caller().await;
         view::why_nobody(issue, &channels, &routes, self.now)
     }
@@ -118,7 +115,8 @@ impl ApiRequest {
         let (channels, routes) = self.channels_for_caller().await;
         let (snapshot, scope) = (self.snapshot(), self.scope());
         let off = self.why_no_notifications().map(|reason| {
-            let is_certain = reason != OPERATOR_RUNS && is_open(&issue) && !view::is_anybody_told(&issue);
+            let is_certain =
+                reason != OPERATOR_RUNS && is_open(&issue) && !view::Deliveries::of(&issue).is_anybody_told();
             let question = if is_certain {
                 WhyQuestion::NotPaged
             } else {

@@ -4,13 +4,10 @@ mod live;
 
 use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{Role, Single, incident::UNRESOLVED, investigation::IncidentObjects, phrase};
-use opsdeck_domain::{
-    incidents::record::status::is_open,
-    views::workloads::objects::{NEEDS_SETTING, Search, add_notice},
-};
-use opsdeck_resources::{Issue, Typed as _};
-use opsdeck_store::catalog::Selection;
+use opsdeck_api::{Role, Single, investigation::IncidentObjects, phrase};
+use opsdeck_domain::views::workloads::objects::{NEEDS_SETTING, Search, add_notice};
+use opsdeck_resources::Issue;
+use opsdeck_store::catalog::Mark;
 
 const NO_ROLE: &str = "Objects need the operator role in this namespace, or agent if MCP is on.";
 const NO_CLUSTER: &str = "Opsdeck reads no cluster at present.";
@@ -104,17 +101,18 @@ pub(crate) async fn list_objects(request: ApiRequest) -> Result<Response, Error>
 )]
 pub(crate) async fn get_incident_objects(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
-    let issue = request.find::<Issue>(&request.snapshot(), &name)?.stored().clone();
+    let found = request.find_incident(&request.snapshot(), &name)?.owned();
     let show = move |request: &ApiRequest| {
+        let incident = found.incident();
         let search = Search {
             reads_all: false,
-            ..search(request, Some(issue.namespace()), "object")
+            ..search(request, Some(incident.namespace()), "object")
         };
         respond(
             request,
             match request.app.observed() {
-                _ if !request.may_read_manifests(issue.namespace()) => none(NO_ROLE),
-                _ if !is_open(&issue) => none("Objects are shown only for open incidents."),
+                _ if !request.may_read_manifests(incident.namespace()) => none(NO_ROLE),
+                _ if !incident.is_open() => none("Objects are shown only for open incidents."),
                 None => none(NO_CLUSTER),
                 Some(observed) => search.in_memory(&observed.cluster),
             },
@@ -170,9 +168,9 @@ fn refusal(request: &ApiRequest, search: &Search) -> Result<Option<String>, Erro
             "This namespace is outside of Opsdeck's --namespace or --watch-namespaces.".into(),
         ));
     }
-    let (snapshot, open) = (request.snapshot(), Selection::default().filter("state", UNRESOLVED));
-    let mut incidents = snapshot.table::<Issue>().matching(&open).map(|row| &**row.stored());
-    let is_allowed = search.reads_all || incidents.any(|issue| issue.namespace() == namespace && is_open(issue));
+    let snapshot = request.snapshot();
+    let mut open = snapshot.incidents().marked(&[Mark::Open]);
+    let is_allowed = search.reads_all || open.any(|row| *row.key().namespace == *namespace);
     Ok((!is_allowed).then(|| format!("This namespace has no open incident. {NEEDS_SETTING}")))
 }
 

@@ -13,13 +13,12 @@ use opsdeck_api::{
     overview::{Activity, Expiry, IncidentBrief, Overview},
 };
 use opsdeck_domain::{
-    incidents::record::{changes, ending, status},
     storage::{object::resource, wire},
     views::changes::{Change, marks},
 };
 use opsdeck_instances::certificate_expiry;
-use opsdeck_resources::{Instance, Issue, Typed as _, moment};
-use opsdeck_store::catalog::{Row, Selection, Sort};
+use opsdeck_resources::{Instance, Typed as _, moment};
+use opsdeck_store::catalog::{IncidentRow, Selection, Sort};
 
 const MAX_INCIDENTS: usize = 8;
 /// Bounds the search for ended incidents, whose rows are in the order of their start.
@@ -47,11 +46,8 @@ pub(crate) async fn get_overview(request: ApiRequest) -> Result<Response, Error>
 
 fn overview(request: &ApiRequest) -> Result<Overview, Error> {
     let snapshot = request.snapshot();
-    let table = snapshot.table::<Issue>();
     let open = (Selection::default().filter("state", UNRESOLVED)).filter("silenced", ["false"]);
-    let open = table
-        .page(&open.sorted(Sort::parse("need")), 1, MAX_INCIDENTS + 1)?
-        .rows;
+    let (_, open) = request.incident_page(&snapshot, &open.sorted(Sort::parse("need")), (1, MAX_INCIDENTS + 1))?;
     let period = SignedDuration::from_hours(match request.params.get("since") {
         None if open.is_empty() => 24,
         None | Some("1h") => 1,
@@ -60,24 +56,24 @@ fn overview(request: &ApiRequest) -> Result<Overview, Error> {
         Some(_) => return Err(Error::invalid("since", "since must be 1h, 24h or 7d")),
     });
     let from = Some(request.now - period);
-    let end = |row: &Row<Issue>| -> Option<Timestamp> { status::outage(&row.object).ended_at };
-    let mut closed = Vec::from_iter(table.iter().take(MAX_SEARCHED));
-    closed.retain(|row| !status::is_open(&row.object) && ending::of(&row.object) != Some(IncidentEnding::Dismissed));
-    let mut shown = open.iter().chain(closed.iter().copied().filter(|row| end(row) >= from));
+    let end = |row: &IncidentRow<'_>| -> Option<Timestamp> { row.incident().outage().ended_at };
+    let mut closed: Vec<_> = snapshot.incidents().iter().take(MAX_SEARCHED).collect();
+    closed.retain(|row| !row.incident().is_open() && row.incident().ending() != Some(IncidentEnding::Dismissed));
+    let mut shown = open.iter().chain(closed.iter().filter(|row| end(row) >= from));
     let entries = request.journal_entries(|change| change.time >= from);
     Ok(Overview {
         activity: Activity {
             seconds: period.as_secs(),
-            incidents: Vec::from_iter(shown.by_ref().take(MAX_INCIDENTS).filter_map(|row| request.brief(row))),
+            incidents: Vec::from_iter(shown.by_ref().take(MAX_INCIDENTS).filter_map(|row| request.brief(*row))),
             has_more_incidents: shown.next().is_some(),
             changes: marks(entries.iter().rev().map(|entry| &entry.change), period / MAX_MARKS),
         },
         expiring: expiring(request),
         last_ended: closed
             .iter()
-            .filter(|row| ending::of(&row.object) != Some(IncidentEnding::Superseded))
+            .filter(|row| row.incident().ending() != Some(IncidentEnding::Superseded))
             .max_by_key(|row| end(row))
-            .and_then(|row| request.brief(row)),
+            .and_then(|row| request.brief(*row)),
         ..request.with_workloads(|view| view.map()).unwrap_or_default()
     })
 }
@@ -103,15 +99,15 @@ fn expiring(request: &ApiRequest) -> Vec<Expiry> {
 }
 
 impl ApiRequest {
-    pub(super) fn brief(&self, row: &Row<Issue>) -> Option<IncidentBrief> {
+    pub(super) fn brief(&self, row: IncidentRow<'_>) -> Option<IncidentBrief> {
         let is_blamed =
             |it: &&Change| it.blame == Some(Blame::Evidence) && self.scope().contains(&it.resource.namespace);
-        let stored = changes::stored(&row.object);
-        let spec = &row.object.spec;
+        let incident = row.incident();
+        let stored = incident.changes();
         Some(IncidentBrief {
-            title: ResourceRef::is_group_kind(&spec.resource.kind).then(|| spec.description.clone()),
+            title: ResourceRef::is_group_kind(&incident.subject().kind).then(|| incident.description().clone()),
             change: marks(stored.first().into_iter().filter(is_blamed), SignedDuration::ZERO).pop(),
-            ..serde_json::from_slice(&row.item).ok()?
+            ..serde_json::from_slice(row.item()).ok()?
         })
     }
 }

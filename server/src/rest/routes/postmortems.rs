@@ -19,8 +19,8 @@ use opsdeck_domain::{
     },
     questions,
 };
-use opsdeck_resources::{Issue, Kind, PostMortem, PostMortemState, Typed as _};
-use opsdeck_store::catalog::project::postmortem_item;
+use opsdeck_resources::{Kind, PostMortem, PostMortemState, Typed as _};
+use opsdeck_store::catalog::{IncidentRow, project::postmortem_item};
 
 /// List post-mortems
 #[utoipa::path(get, path = "/postmortems", responses((status = 200, body = List<PostMortemItem>)))]
@@ -48,10 +48,12 @@ pub(crate) async fn get_postmortem(Path(name): Path<String>, request: ApiRequest
 pub(crate) async fn get_postmortem_markdown(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.conditional(&[Kind::PostMortem, Kind::Issue], |snapshot| {
         let postmortem = &request.find::<PostMortem>(snapshot, &name)?.object;
-        let issue = (snapshot.table::<Issue>()).get(postmortem.namespace(), &postmortem.spec.issue_ref.name);
+        let incident = snapshot
+            .incidents()
+            .get(postmortem.namespace(), &postmortem.spec.issue_ref.name);
         let text = markdown(&PostMortemItem {
             events: story::events(postmortem),
-            ..postmortem_item(postmortem, issue.map(|row| &*row.object))
+            ..postmortem_item(postmortem, incident.map(IncidentRow::incident))
         });
         Ok(([(header::CONTENT_TYPE, "text/markdown; charset=utf-8")], text).into_response())
     })

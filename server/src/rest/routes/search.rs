@@ -11,11 +11,14 @@ use opsdeck_api::{
     search::SearchResult,
 };
 use opsdeck_app::{FoundPages, describe_result, find_pages};
-use opsdeck_domain::views::{
-    search::{Rank, SearchQuery, TopResults, headline},
-    workloads::{Row, View},
+use opsdeck_domain::{
+    shares::AnyIncident,
+    views::{
+        search::{Rank, SearchQuery, TopResults, headline},
+        workloads::{Row, View},
+    },
 };
-use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
+use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Kind, PostMortem, RemediationPlan};
 use opsdeck_store::{
     catalog::{Indexed, Snapshot},
     source::SyncState,
@@ -54,10 +57,10 @@ struct Search<'a> {
     query: &'a SearchQuery,
     snapshot: &'a Snapshot,
     results: &'a mut TopResults<Match>,
-    /// The namespaces and names of the incidents that were added for one of their objects.
+    /// The namespaces and names of the incidents that are among the results.
     incidents: HashSet<(&'a str, &'a str)>,
     /// The shared incidents of the parts that were looked up.
-    parts: HashMap<(&'a str, &'a str), Option<&'a Issue>>,
+    parts: HashMap<(&'a str, &'a str), Option<AnyIncident<'a>>>,
 }
 
 /// Search objects of all kinds
@@ -157,7 +160,7 @@ fn shown_item(request: &ApiRequest, snapshot: &Snapshot, result: &SearchResult) 
         kind, namespace, name, ..
     } = result;
     let item = if kind == Kind::Issue.as_str() {
-        request.listed_item::<Issue>(snapshot, snapshot.table().get(namespace, name)?)
+        request.incident_item(snapshot, snapshot.incidents().get(namespace, name)?)
     } else if kind == Kind::RemediationPlan.as_str() {
         request.listed_item::<RemediationPlan>(snapshot, snapshot.table().get(namespace, name)?)
     } else {
@@ -216,9 +219,10 @@ impl<'a> Search<'a> {
         let (query, snapshot) = (self.query, self.snapshot);
         if kind == Kind::Issue {
             let language = self.request.language();
-            for row in snapshot.table::<Issue>().iter() {
+            for row in snapshot.incidents().iter() {
                 if let Some(rank) = query.rank_incident(&searched_text(row, language)) {
-                    self.add(rank, info, &row.item);
+                    self.add(rank, info, row.item());
+                    self.incidents.insert((&row.key().namespace, &row.key().name));
                 }
             }
             return;
@@ -259,12 +263,15 @@ impl<'a> Search<'a> {
         for row in snapshot.table::<K>().iter() {
             let Some(rank) = query.rank(row.text()) else { continue };
             let (namespace, name) = self.incident(row.namespace(), incident(&row.object));
-            match snapshot.table::<Issue>().get(namespace, name) {
+            if rank != Rank::ExactName && self.incidents.contains(&(namespace, name)) {
+                continue;
+            }
+            match snapshot.incidents().get(namespace, name) {
                 Some(issue) if rank != Rank::ExactName => {
                     if self.incidents.insert((namespace, name))
                         && query.rank_incident(&searched_text(issue, language)).is_none()
                     {
-                        self.add(Rank::AllWords, &INCIDENTS, &issue.item);
+                        self.add(Rank::AllWords, &INCIDENTS, issue.item());
                     }
                 }
                 _ => self.add(rank, info, &row.item),

@@ -20,9 +20,10 @@ use opsdeck_domain::{
         stored::{Event, Refusal, StoredSilences},
     },
     questions::{self, Question},
+    shares::AnyIncident,
+    views::silences as selection,
 };
 use opsdeck_resources::AuditEvent;
-use opsdeck_store::catalog::Mark;
 
 /// List silences
 ///
@@ -49,10 +50,10 @@ pub(crate) async fn list_silences(request: ApiRequest) -> Result<Response, Error
         items.retain(|it| scope.contains(namespace(it)) && (wanted.is_empty() || wanted.contains(namespace(it))));
         if request.params.flag("covers") == Some(true) {
             let observed = request.app.observed();
-            silences::add_covers(
+            selection::add_covers(
                 &mut items,
                 snapshot.silences(),
-                snapshot.believed_issues_with(&[Mark::Open]),
+                snapshot.open_incidents(),
                 observed.as_deref(),
                 &scope,
             );
@@ -88,8 +89,8 @@ pub(crate) async fn get_silence_matches(request: ApiRequest) -> Result<Response,
         };
         let silence = selectors(&body)?;
         let (snapshot, observed, scope) = (request.snapshot(), request.app.observed(), request.scope());
-        let (existing, issues) = (snapshot.silences(), snapshot.believed_issues_with(&[Mark::Open]));
-        let found = silences::matches(&silence, existing, issues, observed.as_deref(), &scope, request.now);
+        let (existing, issues) = (snapshot.silences(), snapshot.open_incidents());
+        let found = selection::matches(&silence, existing, issues, observed.as_deref(), &scope, request.now);
         request.json(&Single::<_, ()>::report("SilenceMatches", found))
     };
     request.run_blocking(respond).await
@@ -145,7 +146,7 @@ fn questions_about(request: &ApiRequest, silence: &Silence, replaced: Option<&Si
     let mut all = Vec::new();
     if replaced.is_none_or(|old| old.selectors() != silence.selectors()) {
         let snapshot = request.snapshot();
-        let issues = Vec::from_iter(snapshot.believed_issues());
+        let issues = Vec::from_iter(snapshot.believed_incidents().filter_map(AnyIncident::source_issue));
         all = request.check_names(|names| names.silenced(silence, &issues));
     }
     if replaced.is_none_or(|old| old.id != silence.id) {

@@ -139,7 +139,7 @@ fn topic<K: Subject>(
 
 /// Returns the title and the text.
 pub(super) async fn incident_draft(request: &ApiRequest, topic: &Topic<Issue>) -> Result<(String, String), Error> {
-    let issue = topic.incident.as_ref().unwrap_or(&*topic.object);
+    let issue = &*topic.object;
     let cause = correction::of(issue).and_then(|it| it.cause).unwrap_or_default();
     let wording = Wording {
         title: &issue.spec.description,

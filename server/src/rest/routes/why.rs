@@ -8,16 +8,15 @@ use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
-    member::is_share,
     why::{Why, WhyAnswer, WhyQuestion},
 };
 use opsdeck_domain::{
     incidents::record::{responses, status},
-    views::{shares, why},
+    shares,
+    views::why,
 };
 use opsdeck_resources::{Issue, Typed as _};
-use opsdeck_store::catalog::Mark;
-use std::sync::Arc;
+use opsdeck_store::catalog::{IncidentRow, Mark, OwnedIncident};
 
 /// Explain the decisions about an incident
 ///
@@ -31,8 +30,8 @@ use std::sync::Arc;
 )]
 pub(crate) async fn get_incident_why(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
-    let issue = request.find::<Issue>(&request.snapshot(), &name)?.object.clone();
-    respond(&request, of_incident(&request, issue).await)
+    let incident = shown(request.find_incident(&request.snapshot(), &name)?);
+    respond(&request, of_incident(&request, incident).await)
 }
 
 /// Explain the decisions about a workload
@@ -52,14 +51,16 @@ pub(crate) async fn get_workload_why(Path(name): Path<String>, request: ApiReque
     let read = move |request: &ApiRequest| {
         let found = request.with_workloads(|view| -> Result<_, Error> {
             let row = find(request, view, &name)?;
-            let (issue, answers) = why::of_workload(view, &row, &current_status(request).notice);
-            Ok((issue.cloned(), answers))
+            let (incident, answers) = why::of_workload(view, &row, &current_status(request).notice);
+            let snapshot = request.snapshot();
+            let row = incident.and_then(|incident| snapshot.incidents().get(incident.namespace(), incident.name()));
+            Ok((row.map(shown), answers))
         });
         found.ok_or_else(no_diagnosis)?
     };
-    let (request, (issue, mut answers)) = request.prepare_blocking(read).await?;
-    if let Some(issue) = issue {
-        answers.extend(of_incident(&request, Arc::new(issue)).await);
+    let (request, (incident, mut answers)) = request.prepare_blocking(read).await?;
+    if let Some(incident) = incident {
+        answers.extend(of_incident(&request, incident).await);
     }
     // The other members say nothing about this one.
     if answers.iter().any(|answer| answer.question == WhyQuestion::PartOf) {
@@ -68,14 +69,23 @@ pub(crate) async fn get_workload_why(Path(name): Path<String>, request: ApiReque
     respond(&request, answers)
 }
 
-async fn of_incident(request: &ApiRequest, issue: Arc<Issue>) -> Vec<WhyAnswer> {
+/// Returns the incident with its redactions.
+fn shown(row: IncidentRow<'_>) -> OwnedIncident {
+    match row {
+        IncidentRow::Stored(row) => OwnedIncident::Stored(row.object.clone()),
+        IncidentRow::Share(_) => row.owned(),
+    }
+}
+
+async fn of_incident(request: &ApiRequest, incident: OwnedIncident) -> Vec<WhyAnswer> {
     let ringing = request
-        .read_alerts(&[&*issue], &request.responder(), |reader| reader.why())
+        .read_alerts(&[incident.incident()], &request.responder(), |reader| reader.why())
         .await;
     let ringing: Vec<_> = ringing.into_iter().flatten().flatten().collect();
-    if is_share(issue.name()) {
-        return shares::why(&issue).into_iter().chain(ringing).collect();
-    }
+    let issue = match incident {
+        OwnedIncident::Stored(issue) => issue,
+        OwnedIncident::Share(share) => return share.why().into_iter().chain(ringing).collect(),
+    };
     // A tenant can write an Issue about any object.
     let uses_diagnosis = request.snapshot().believes(&issue) && !current_status(request).stale;
     let observed = if uses_diagnosis { request.app.observed() } else { None };
@@ -96,9 +106,9 @@ fn continuation(request: &ApiRequest, merged: &Issue) -> Option<WhyAnswer> {
     }
     let (all, visible) = (request.unrestricted_catalog().snapshot(), request.snapshot());
     let root = responses::root_of(merged, all.believed_issues_with(&[Mark::Open]))?;
-    let whole = visible.get::<Issue>(root.namespace(), root.name());
-    let shown = whole.or_else(|| visible.get::<Issue>(merged.namespace(), &shares::name(root)))?;
-    Some(why::continued_in(shown))
+    let whole = visible.incidents().get(root.namespace(), root.name());
+    let shown = whole.or_else(|| visible.incidents().get(merged.namespace(), &shares::name(root)))?;
+    Some(why::continued_in(shown.incident()))
 }
 
 fn respond(request: &ApiRequest, answers: Vec<WhyAnswer>) -> Result<Response, Error> {

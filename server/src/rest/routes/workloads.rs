@@ -12,7 +12,6 @@ use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
     API_VERSION, Single,
-    incident::UNRESOLVED,
     overview::IncidentBrief,
     phrase,
     workload::{HealthCounts, WorkloadDetail, WorkloadHealth, WorkloadItem, WorkloadList},
@@ -25,8 +24,6 @@ use opsdeck_domain::{
         workloads::{self, LogAccess, Row, View},
     },
 };
-use opsdeck_resources::{Issue, Typed as _};
-use opsdeck_store::catalog::Selection;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -235,20 +232,18 @@ impl Target {
 impl ApiRequest {
     /// Returns the incident that explains the health of a workload or a node.
     pub(super) fn incident_of(&self, view: &View<'_>, row: &Row<'_>) -> Option<IncidentBrief> {
-        let (issue, snapshot) = (view.incident(row)?, self.snapshot());
-        self.brief(snapshot.table::<Issue>().get(issue.namespace(), issue.name())?)
+        let (incident, snapshot) = (view.incident(row)?, self.snapshot());
+        self.brief(snapshot.incidents().get(incident.namespace(), incident.name())?)
     }
 
     /// Returns None while the server reads no cluster.
     pub(super) fn with_workloads<T>(&self, read: impl FnOnce(&View<'_>) -> T) -> Option<T> {
         let (observed, snapshot) = (self.app.observed()?, self.snapshot());
-        let open = Selection::default().filter("state", UNRESOLVED);
-        let open = snapshot.table::<Issue>().matching(&open).map(|row| &**row.stored());
         Some(read(&View {
             observed: &observed,
             scope: &self.scope(),
             silences: snapshot.silences(),
-            incidents: open.filter(|issue| snapshot.believes(issue)).collect(),
+            incidents: snapshot.open_incidents().collect(),
             is_stale: current_status(self).stale,
             now: self.now,
         }))

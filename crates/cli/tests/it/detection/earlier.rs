@@ -2,7 +2,6 @@
 
 use super::{MINUTE, Test, missing_image};
 use opsdeck_diagnosis::{Change, FIELD_MANAGER, ResourceRef};
-use opsdeck_domain::incidents::evidence::earlier;
 
 #[tokio::test]
 async fn next_incident_lists_repair_by_hand() {
@@ -40,7 +39,9 @@ async fn next_incident_lists_repair_by_hand() {
         test.after(60, &findings.concat()).await;
 
         let issues = test.incidents();
-        let listed = issues.iter().flat_map(|issue| earlier::incidents(issue, issues.iter()));
+        let listed = issues
+            .iter()
+            .flat_map(|issue| opsdeck_domain::views::related::earlier(issue.into(), issues.iter().map(Into::into)));
         let listed: Vec<_> = listed.map(|incident| incident.resolution).collect();
         assert_eq!(listed, [format!("recovered: healthy again at 12:02 UTC{expected}")]);
     }

@@ -488,9 +488,9 @@ impl World {
     }
 
     fn write_postmortem(&mut self, issue: &Issue) {
-        let (snapshot, name) = (self.snapshot(), writing::name(issue));
+        let (snapshot, name) = (self.snapshot(), writing::name(issue.into()));
         let facts = Facts {
-            sources: opsdeck_store::history::sources(&snapshot, issue, opsdeck_api::access::Scope::Cluster),
+            sources: opsdeck_store::history::sources(&snapshot, issue.into(), opsdeck_api::access::Scope::Cluster),
             cluster: "prod",
             evidence: String::new(),
         };

@@ -1,55 +1,20 @@
-//! The earlier incidents of a problem, and the change by hand that came before a recovery.
+//! The change by hand that came before a recovery.
 
 use super::findings::mask_changes;
 use crate::{
     formats::text,
-    incidents::record::{annotations, changes, ending, origin, status::closed_at},
-    masking,
+    incidents::record::{annotations, changes, origin},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, diagnosis::EarlierIncident, phrase};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Change, Cluster, FIELD_MANAGER, ResourceRef};
-use opsdeck_resources::{Issue, Typed as _, moment};
-use std::cmp::Reverse;
+use opsdeck_resources::Issue;
 
-const MAX_INCIDENTS: usize = 5;
-const MAX_TEXT_CHARS: usize = 400;
+pub(crate) const MAX_TEXT_CHARS: usize = 400;
 /// Covers a rollout, and the longest pause of a crash loop.
 const MAX_RECOVERY_DELAY: SignedDuration = SignedDuration::from_mins(15);
 /// The field manager of autoscalers.
 const CONTROLLER_MANAGER: &str = "kube-controller-manager";
-
-/// Returns the closed incidents with the cause and the object of `issue`, newest first.
-pub fn incidents<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> Vec<EarlierIncident> {
-    // An Issue in another namespace can name any object.
-    let same = others.filter(|other| {
-        (other.namespace(), &other.spec.resource) == (issue.namespace(), &issue.spec.resource)
-            && origin::is_diagnosed(other)
-            && origin::cause(other) == origin::cause(issue)
-            && other.name() != issue.name()
-    });
-    let mut closed: Vec<_> = same
-        .filter_map(|it| Some((closed_at(it)?, it, it.status.as_ref()?)))
-        .collect();
-    closed.retain(|(time, ..)| closed_at(issue).is_none_or(|own| *time < own));
-    closed.sort_by_key(|(time, ..)| Reverse(*time));
-    let items = closed.into_iter().map(|(time, other, status)| EarlierIncident {
-        name: other.name().to_owned(),
-        resolved_at: moment::format(time),
-        resolution: resolution(&status.resolution, ending::of(other)),
-        ending: ending::of(other),
-    });
-    items.take(MAX_INCIDENTS).collect()
-}
-
-/// Only the words of Opsdeck are translated.
-fn resolution(note: &Phrase, ending: Option<ending::Ending>) -> Phrase {
-    let note = note.edited(|note| text::shorten(&masking::text(note), MAX_TEXT_CHARS));
-    if ending.is_some_and(ending::Ending::is_verified) {
-        return note;
-    }
-    Phrase::verbatim(note)
-}
 
 /// Describes the last related change during an outage, unless Opsdeck has made it. The order of
 /// the events is all that is known, so the text claims no effect.

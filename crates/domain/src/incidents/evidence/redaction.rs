@@ -7,8 +7,9 @@
 mod diagnosis;
 mod responses;
 
+pub(crate) use self::diagnosis::limited;
 pub use self::{
-    diagnosis::{insight, members, report, report_with_logs},
+    diagnosis::{insight, members, report},
     responses::{diagnosis_status, fix, fix_settings},
 };
 use crate::{

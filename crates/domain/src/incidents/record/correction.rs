@@ -17,9 +17,10 @@ pub fn of(issue: &Issue) -> Option<Correction> {
 
 /// Returns the latest correction of the earlier incidents with the same object and cause. Only
 /// its title tells what a declared incident is about.
+/// `others` must be listed in the namespace of `issue`, because an Issue can name any object.
 pub fn earlier<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> Option<Correction> {
     let same = others.filter(|other| {
-        (other.namespace(), &other.spec.resource) == (issue.namespace(), &issue.spec.resource)
+        other.spec.resource == issue.spec.resource
             && (other.label(CAUSE_LABEL), &other.spec.signal_type)
                 == (issue.label(CAUSE_LABEL), &issue.spec.signal_type)
             && (!origin::is_declared(issue) || other.spec.description == issue.spec.description)

@@ -1,11 +1,29 @@
 //! The states that an incident has had. The custom resource only has the current one.
 
+use super::incident::Incident;
 use crate::storage::object::is_managed;
 use jiff::Timestamp;
 use opsdeck_api::incident::StatePeriod;
 use opsdeck_resources::{
     AuditEvent, Issue, IssueState, PlanState, RemediationPlan, Typed as _, moment, shared::TimeText,
 };
+
+/// Returns the states of an incident that has no plans and no audit events, such as a share.
+pub fn own_states(incident: &Incident) -> Vec<StatePeriod> {
+    let closed_at = incident
+        .state
+        .closure()
+        .map(|closure| closure.at.max(incident.created_at));
+    let period = |state: IssueState, from, to: Option<Timestamp>| StatePeriod {
+        state: state.to_string(),
+        severity: incident.severity.to_string(),
+        from: moment::format(from),
+        to: to.map(moment::format),
+    };
+    let mut periods = vec![period(IssueState::Detected, incident.created_at, closed_at)];
+    periods.extend(closed_at.map(|at| period(IssueState::Resolved, at, None)));
+    periods
+}
 
 /// Derives the states from the remediation plans and audit events, oldest first.
 ///

@@ -4,16 +4,16 @@ use super::{
     annotations::{self, Act, Assignment, Reopening, Snooze},
     correction,
     impact::Impact,
-    owners, responses,
+    origin, owners, responses,
     state::State,
     status::{self, Outage},
 };
 use crate::storage::wire;
 use jiff::Timestamp;
 use opsdeck_api::{
-    ResourceRef,
+    Phrase, ResourceRef,
     fix::FixState,
-    incident::{Comment, Correction, IncidentStatus},
+    incident::{Comment, Correction, IncidentStatus, NUMBER_LABEL},
 };
 use opsdeck_resources::{Issue, Severity, Typed as _, issue::CAUSE_LABEL, moment};
 
@@ -21,13 +21,25 @@ use opsdeck_resources::{Issue, Severity, Typed as _, issue::CAUSE_LABEL, moment}
 pub struct Incident {
     pub namespace: String,
     pub name: String,
+    pub number: Option<String>,
+    pub created_at: Timestamp,
     pub subject: ResourceRef,
+    pub description: Phrase,
+    pub source: String,
+    pub signal_type: String,
     /// None for an Issue that others have created, until a finding explains it.
     pub cause: Option<String>,
+    /// A person has opened the incident.
+    pub is_declared: bool,
     pub owner: Option<String>,
+    pub risk_score: i32,
     pub severity: Severity,
     pub state: State,
     pub outage: Outage,
+    /// The time since which Opsdeck has seen the workload serve again.
+    pub recovered_at: Option<Timestamp>,
+    /// The note of the last resolution.
+    pub resolution: Phrase,
     pub responses: Responses,
     pub relations: Relations,
 }
@@ -36,6 +48,8 @@ pub struct Incident {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Responses {
     pub acknowledgement: Option<Acknowledgement>,
+    /// The acknowledgement of an earlier outage no longer counts, but it has happened.
+    pub last_acknowledgement: Option<Act>,
     /// None once the incident is closed.
     pub snooze: Option<Snooze>,
     pub assignment: Option<Assignment>,
@@ -76,7 +90,16 @@ impl Incident {
         Self {
             namespace: issue.namespace().to_owned(),
             name: issue.name().to_owned(),
+            number: issue.label(NUMBER_LABEL).map(str::to_owned),
+            created_at: issue.created_or_zero(),
             subject: wire::resource(&issue.spec.resource),
+            description: issue.spec.description.clone(),
+            source: issue.spec.source.to_string(),
+            signal_type: issue.spec.signal_type.clone(),
+            is_declared: origin::is_declared(issue),
+            risk_score: issue.spec.risk_score,
+            recovered_at: annotations::recovered_at(issue),
+            resolution: (issue.status.as_ref()).map_or_else(Phrase::default, |status| status.resolution.clone()),
             cause: issue.label(CAUSE_LABEL).map(str::to_owned),
             owner: owners::of_incident(issue).map(str::to_owned),
             severity: issue.spec.severity.clone(),
@@ -111,6 +134,7 @@ impl Incident {
 impl Responses {
     fn of(issue: &Issue, state: &State, now: Timestamp) -> Self {
         let mut current = Self {
+            last_acknowledgement: annotations::acknowledgement(issue),
             assignment: annotations::assignment(issue),
             reopening: annotations::reopening(issue),
             correction: correction::of(issue),
@@ -119,8 +143,10 @@ impl Responses {
         };
         if responses::is_acknowledged(issue) {
             let is_partial = state.is_open() && !responses::is_fully_acknowledged(issue);
-            current.acknowledgement =
-                annotations::acknowledgement(issue).map(|act| Acknowledgement { act, is_partial });
+            current.acknowledgement = current
+                .last_acknowledgement
+                .clone()
+                .map(|act| Acknowledgement { act, is_partial });
         }
         if state.is_open() && responses::snooze_end(issue, now).is_some() {
             current.snooze = annotations::snooze(issue);

@@ -11,7 +11,7 @@ use opsdeck_api::{
     fix::FixState,
     incident::{Stage, WaitsFor},
 };
-use opsdeck_resources::Issue;
+use opsdeck_resources::{Issue, IssueState};
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum State {
@@ -61,6 +61,15 @@ impl State {
             None => Self::Open,
             Some(since) if origin::is_reopened_by_person(issue) => Self::HealthyAwaitingPerson { since },
             Some(since) => Self::Recovering { since },
+        }
+    }
+
+    /// Returns the nearest state of the ChatCLI operator, for an incident without an Issue.
+    pub fn issue_state(&self) -> IssueState {
+        if self.is_open() {
+            IssueState::Detected
+        } else {
+            IssueState::Resolved
         }
     }
 
@@ -123,16 +132,29 @@ pub(crate) fn stage_of_fix(fix: FixState) -> Stage {
 
 impl Closure {
     fn of(issue: &Issue, at: Timestamp) -> Self {
-        let ending = ending::of(issue);
-        let problem = match annotations::recovered_at(issue) {
+        let (by, recovered_at) = (annotations::resolved_by(issue), annotations::recovered_at(issue));
+        let mut closure = Self::of_diagnosed(at, by, ending::of(issue), recovered_at);
+        if closure.problem_persists() && !origin::is_diagnosed(issue) {
+            closure.problem = Problem::Unknown;
+        }
+        closure
+    }
+
+    /// Returns the closure of an incident that rests on a finding.
+    pub(crate) fn of_diagnosed(
+        at: Timestamp,
+        by: Option<String>,
+        ending: Option<Ending>,
+        recovered_at: Option<Timestamp>,
+    ) -> Self {
+        let problem = match recovered_at {
             _ if ending.is_some_and(Ending::is_verified) => Problem::Ended { at },
             Some(at) => Problem::Ended { at },
-            None if origin::is_diagnosed(issue) => Problem::Persists,
-            None => Problem::Unknown,
+            None => Problem::Persists,
         };
         Self {
             at,
-            by: annotations::resolved_by(issue),
+            by,
             ending,
             problem,
         }

@@ -45,17 +45,8 @@ pub fn closed_at(issue: &Issue) -> Option<Timestamp> {
 
 /// Returns the outage, which ends when the workload serves again or the incident is closed.
 pub fn outage(issue: &Issue) -> Outage {
-    let began_at = began_at(issue);
-    let recovered_at = annotations::recovered_at(issue);
-    let ended_at = recovered_at.into_iter().chain(closed_at(issue)).min();
-    let ended_at = ended_at.map(|at| at.max(began_at));
-    let mut served = annotations::served_periods(issue);
-    served.retain(|(_, relapsed_at)| ended_at.is_none_or(|ended_at| *relapsed_at <= ended_at));
-    Outage {
-        began_at,
-        ended_at,
-        served,
-    }
+    let (recovered_at, served) = (annotations::recovered_at(issue), annotations::served_periods(issue));
+    Outage::new(began_at(issue), recovered_at, closed_at(issue), served)
 }
 
 /// Returns when the present open period of an incident has begun. It identifies the outage for
@@ -71,6 +62,22 @@ fn began_at(issue: &Issue) -> Timestamp {
 }
 
 impl Outage {
+    pub(crate) fn new(
+        began_at: Timestamp,
+        recovered_at: Option<Timestamp>,
+        closed_at: Option<Timestamp>,
+        mut served: Vec<(Timestamp, Timestamp)>,
+    ) -> Self {
+        let ended_at = recovered_at.into_iter().chain(closed_at).min();
+        let ended_at = ended_at.map(|at| at.max(began_at));
+        served.retain(|(_, relapsed_at)| ended_at.is_none_or(|ended_at| *relapsed_at <= ended_at));
+        Self {
+            began_at,
+            ended_at,
+            served,
+        }
+    }
+
     /// Returns the start of the latest relapse.
     pub fn relapsed_at(&self) -> Option<Timestamp> {
         self.served.last().map(|(_, relapsed_at)| *relapsed_at)

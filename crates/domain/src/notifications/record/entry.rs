@@ -90,10 +90,15 @@ impl Entry {
     /// chat.
     pub(crate) fn has_paged(&self, issue: &Issue) -> bool {
         let severity = (self.severity.clone()).unwrap_or_else(|| correction::severity_at(issue, self.at));
+        self.has_paged_at(&severity)
+    }
+
+    /// Like [`Self::has_paged`], for the severity that the incident had at that time.
+    pub(crate) fn has_paged_at(&self, severity: &Severity) -> bool {
         matches!(self.state, DeliveryState::Sent | DeliveryState::Summarized)
             && self.is_call()
             && !self.is_grouped
-            && (is_pager(&self.kind) || severity == Severity::Critical)
+            && (is_pager(&self.kind) || *severity == Severity::Critical)
     }
 
     /// Returns whether the entry would wake somebody through a pager.

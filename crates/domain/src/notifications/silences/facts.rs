@@ -73,6 +73,6 @@ fn labelled(silence: &Silence, cluster: &Cluster) -> BTreeSet<ResourceRef> {
     found
 }
 
-pub(super) fn reference(object: &opsdeck_diagnosis::ResourceRef) -> ResourceRef {
+pub(crate) fn reference(object: &opsdeck_diagnosis::ResourceRef) -> ResourceRef {
     resource(&object.kind, &object.namespace, &object.name)
 }

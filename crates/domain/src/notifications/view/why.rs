@@ -80,7 +80,9 @@ impl Setup<'_> {
         }
         // A full record has dropped its oldest deliveries.
         let has_alert = record.pagers.values().any(|it| !it.is_notice && it.alert.is_some());
-        let was_told = has_alert || !record.followers.is_empty() || (!is_open(&issue) && view::is_anybody_told(&issue));
+        let was_told = has_alert
+            || !record.followers.is_empty()
+            || (!is_open(&issue) && view::Deliveries::of(&issue).is_anybody_told());
         if calls.is_empty() && was_told {
             answers.push(Paging.answer(NOT_ON_RECORD, ""));
             answers.extend(self.nearest_mismatches(&issue, &record));

@@ -1,7 +1,7 @@
 //! Capacity forecast: how close the resource requests of Deployments with incidents are to their
 //! limits. Actual usage is not recorded.
 
-use super::{Period, Scope};
+use super::{Period, ReportedIncident, Scope};
 use k8s_openapi::{api::core::v1::ResourceRequirements, apimachinery::pkg::api::resource::Quantity};
 use opsdeck_api::{
     Phrase, ResourceRef,
@@ -9,7 +9,7 @@ use opsdeck_api::{
     phrase,
 };
 use opsdeck_diagnosis::quantity;
-use opsdeck_resources::{Deployment, Issue, Typed as _};
+use opsdeck_resources::Deployment;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Default period in days.
@@ -23,7 +23,7 @@ const BOTTLENECK_THRESHOLD: u64 = 2;
 /// Returns the forecasts sorted by namespace and name. Incidents on other resources than
 /// Deployments are ignored.
 pub fn capacity<'a>(
-    issues: impl IntoIterator<Item = &'a Issue>,
+    issues: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
     deployment: impl Fn(&str, &str) -> Option<&'a Deployment>,
     scope: &Scope,
     period: &Period,
@@ -31,15 +31,15 @@ pub fn capacity<'a>(
     let mut candidates = BTreeSet::new();
     let mut in_namespace: BTreeMap<&str, u64> = BTreeMap::new();
     let mut on_resource: BTreeMap<(&str, &str), u64> = BTreeMap::new();
-    for issue in issues {
-        let resource = &issue.spec.resource;
+    for ReportedIncident { incident, facts } in issues.into_iter().map(Into::into) {
+        let resource = incident.subject();
         let key = (resource.namespace.as_str(), resource.name.as_str());
-        if resource.kind == "Deployment" && scope.has_namespace(issue) {
+        if resource.kind == "Deployment" && scope.has_namespace_of(incident) {
             candidates.insert(key);
         }
-        if period.contains(issue.created_or_zero()) {
-            *in_namespace.entry(issue.namespace()).or_default() += 1;
-            if resource.namespace == issue.namespace() {
+        if period.contains(facts.created) {
+            *in_namespace.entry(incident.namespace()).or_default() += 1;
+            if resource.namespace == incident.namespace() {
                 *on_resource.entry(key).or_default() += 1;
             }
         }

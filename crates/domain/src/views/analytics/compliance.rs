@@ -4,15 +4,8 @@
 //! detection, and the sum of all resolution times is divided by the number of resolved incidents
 //! with a detection time.
 
-use super::{
-    Mean, Period, Scope, elapsed, entry, increment,
-    mean_times::{time_to_detect, time_to_resolve},
-};
-use crate::{
-    fixes::outline,
-    incidents::record::{ending::is_discarded, history::is_only_proposed, status::outage},
-    notifications::reminder::{ReminderRecord, sla::Promise},
-};
+use super::{Mean, Period, ReportedIncident, ReportedPlan, Scope, elapsed, entry, increment};
+use crate::fixes::outline;
 use opsdeck_api::{
     Number,
     analytics::{
@@ -20,10 +13,8 @@ use opsdeck_api::{
         RemediationMetrics, SlaMetrics,
     },
 };
-use opsdeck_resources::{
-    ApprovalRequest, ApprovalState, AuditEvent, IncidentSLA, Issue, IssueState, PlanState, RemediationPlan, Typed,
-};
-use std::collections::HashMap;
+use opsdeck_resources::{ApprovalRequest, ApprovalState, AuditEvent, IncidentSLA, IssueState, PlanState, Typed};
+use std::{cell::LazyCell, collections::HashMap};
 
 /// Default period in days.
 pub const DEFAULT_COMPLIANCE_DAYS: i64 = 7;
@@ -40,8 +31,8 @@ pub struct ComplianceObjects<I, R, A, E, S> {
 
 pub fn compliance<'a>(
     objects: ComplianceObjects<
-        impl IntoIterator<Item = &'a Issue>,
-        impl IntoIterator<Item = &'a RemediationPlan>,
+        impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+        impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
         impl IntoIterator<Item = &'a ApprovalRequest>,
         impl IntoIterator<Item = &'a AuditEvent>,
         impl IntoIterator<Item = &'a IncidentSLA>,
@@ -53,11 +44,11 @@ pub fn compliance<'a>(
     let mut incident_slas: Vec<_> = scope.in_namespaces(objects.slas).map(incident_sla).collect();
     incident_slas.sort_by(|a, b| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
     let (incident_metrics, sla_metrics) = incidents(objects.issues, &during, !incident_slas.is_empty());
-    let plans = Vec::from_iter(objects.plans);
+    let plans: Vec<ReportedPlan<'a>> = objects.plans.into_iter().map(Into::into).collect();
     ComplianceReport {
         period: period.api_period(),
         incident_metrics,
-        remediation_metrics: remediations(plans.iter().copied(), &during),
+        remediation_metrics: remediations(plans.iter().cloned(), &during),
         sla_metrics,
         approval_metrics: approvals(objects.approvals, &plans, &during),
         audit_summary: events(objects.events, &during),
@@ -68,7 +59,7 @@ pub fn compliance<'a>(
 /// Counts SLA violations. With SLAs, their controller marks violations. Without SLAs, escalated
 /// incidents count as violations.
 fn incidents<'a>(
-    issues: impl IntoIterator<Item = &'a Issue>,
+    issues: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
     during: &Scope,
     has_slas: bool,
 ) -> (IncidentMetrics, SlaMetrics) {
@@ -76,28 +67,31 @@ fn incidents<'a>(
     let mut slas = SlaMetrics::default();
     let (mut attempts, mut violating) = (0, 0);
     let (mut detection, mut repair, mut resolution) = (Mean::default(), Mean::default(), Mean::default());
-    for issue in during.select(issues).filter(|issue| !is_discarded(issue)) {
-        let status = issue.status.as_ref();
-        let state = status.map(|status| &status.state);
+    for ReportedIncident { facts, .. } in during.select_incidents(issues) {
+        let Some(own) = &facts.compliance else { continue };
         incidents.total_incidents += 1;
-        increment(&mut incidents.by_severity, issue.spec.severity.as_str());
-        increment(&mut incidents.by_state, state.map_or("", |state| state.as_str()));
-        attempts += status.map_or(0, |status| i64::from(status.remediation_attempts));
-        let is_detected = status.is_some_and(|status| status.detected_at.is_some());
-        if is_detected {
-            detection.add(time_to_detect(issue));
+        increment(&mut incidents.by_severity, facts.severity.as_str());
+        increment(
+            &mut incidents.by_state,
+            facts.state.as_ref().map_or("", |state| state.as_str()),
+        );
+        attempts += i64::from(own.attempts);
+        if own.has_detection_time {
+            detection.add(facts.time_to_detect);
         }
-        if let Some(took) = time_to_resolve(issue) {
+        if let Some(took) = own.time_to_resolve {
             resolution.add(took);
-            if let Some(duration) = outage(issue).duration().filter(|_| is_detected) {
-                repair.add(duration.as_nanos());
+            if own.has_detection_time
+                && let Some(outage) = own.outage
+            {
+                repair.add(outage);
             }
         }
         // The SLA of a judged incident can be in a namespace outside of the report.
-        let violated = if has_slas || ReminderRecord::of(issue).sla.is_some() {
-            Promise::ALL.map(|promise| promise.is_violated_by(issue))
+        let violated = if has_slas || own.has_sla {
+            own.violations
         } else {
-            [false, state == Some(&IssueState::Escalated)]
+            [false, facts.state == Some(IssueState::Escalated)]
         };
         slas.response_sla_violations += u64::from(violated[0]);
         slas.resolution_sla_violations += u64::from(violated[1]);
@@ -117,11 +111,11 @@ fn incidents<'a>(
     (incidents, slas)
 }
 
-fn remediations<'a>(plans: impl IntoIterator<Item = &'a RemediationPlan>, during: &Scope) -> RemediationMetrics {
+fn remediations<'a>(plans: impl IntoIterator<Item: Into<ReportedPlan<'a>>>, during: &Scope) -> RemediationMetrics {
     let mut metrics = RemediationMetrics::default();
     let mut ended = 0;
-    for plan in during.select(plans).filter(|plan| !is_only_proposed(plan)) {
-        let state = plan.status.as_ref().map(|status| &status.state);
+    for ReportedPlan { plan, facts } in during.started_plans(plans) {
+        let state = facts.state.as_ref();
         let completed = state == Some(&PlanState::Completed);
         let failed = state == Some(&PlanState::Failed);
         metrics.total_remediations += 1;
@@ -141,10 +135,14 @@ fn remediations<'a>(plans: impl IntoIterator<Item = &'a RemediationPlan>, during
 
 fn approvals<'a>(
     requests: impl IntoIterator<Item = &'a ApprovalRequest>,
-    plans: &[&RemediationPlan],
+    plans: &[ReportedPlan<'_>],
     during: &Scope,
 ) -> ApprovalMetrics {
-    let plans: HashMap<_, _> = plans.iter().map(|it| ((it.namespace(), it.name()), *it)).collect();
+    // Only an expired request needs its plan.
+    let by_name = plans
+        .iter()
+        .map(|ReportedPlan { plan, .. }| ((plan.namespace(), plan.name()), *plan));
+    let plans = LazyCell::new(|| by_name.collect::<HashMap<_, _>>());
     let mut metrics = ApprovalMetrics::default();
     let mut decision = Mean::default();
     for request in during.select(requests) {

@@ -2,10 +2,10 @@
 //! incident. Opsdeck keeps its own cost in the Issue.
 
 use super::{Period, Scope};
-use crate::incidents::explanations::spending;
+use crate::{incidents::explanations::spending, shares::AnyIncident};
 use jiff::Timestamp;
 use opsdeck_api::analytics::CostSummary;
-use opsdeck_resources::{COST_LEDGER, ConfigMap, Issue, Typed as _, moment};
+use opsdeck_resources::{COST_LEDGER, ConfigMap, Typed as _, moment};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ struct Costs {
 
 pub fn cost<'a>(
     ledgers: impl IntoIterator<Item = &'a ConfigMap>,
-    issues: impl IntoIterator<Item = &'a Issue>,
+    issues: impl IntoIterator<Item: Into<AnyIncident<'a>>>,
     scope: &Scope,
     period: &Period,
 ) -> CostSummary {
@@ -67,7 +67,7 @@ pub fn cost<'a>(
 /// Returns the next time at which an entry enters or leaves the period.
 pub fn next_change_of_cost<'a>(
     ledgers: impl IntoIterator<Item = &'a ConfigMap>,
-    issues: impl IntoIterator<Item = &'a Issue>,
+    issues: impl IntoIterator<Item: Into<AnyIncident<'a>>>,
     scope: &Scope,
     period: &Period,
 ) -> Option<Timestamp> {
@@ -76,13 +76,15 @@ pub fn next_change_of_cost<'a>(
 }
 
 fn own_entries<'a>(
-    issues: impl IntoIterator<Item = &'a Issue>,
+    issues: impl IntoIterator<Item: Into<AnyIncident<'a>>>,
     scope: &Scope,
 ) -> impl Iterator<Item = (Incident<'a>, spending::Spending)> {
-    scope.in_namespaces(issues).flat_map(|issue| {
-        let entries = spending::stored(issue).into_iter();
-        entries.map(|entry| ((issue.namespace(), issue.name()), entry))
-    })
+    let all = issues.into_iter().map(Into::into);
+    all.filter(|incident| scope.has_namespace_of(*incident))
+        .flat_map(|incident| {
+            let entries = incident.source_issue().into_iter().flat_map(spending::stored);
+            entries.map(move |entry| ((incident.namespace(), incident.name()), entry))
+        })
 }
 
 /// Returns the valid entries. Without a namespace filter, only ledgers of the operator count.
@@ -126,6 +128,8 @@ mod tests {
     use opsdeck_testkit::fixtures::{at, incident, noon};
     use proptest::prelude::*;
 
+    const NO_INCIDENTS: [crate::shares::AnyIncident<'_>; 0] = [];
+
     fn ledger<E: Into<String>>(namespace: &str, entries: impl IntoIterator<Item = E>) -> ConfigMap {
         let mut ledger = ConfigMap::default();
         ledger.metadata.name = Some(COST_LEDGER.into());
@@ -156,7 +160,7 @@ mod tests {
     }
 
     fn figures(ledgers: &[ConfigMap], scope: &Scope) -> (u64, f64, f64) {
-        let summary = cost(ledgers, [], scope, &Period::of(scope, 30, noon()));
+        let summary = cost(ledgers, NO_INCIDENTS, scope, &Period::of(scope, 30, noon()));
         (
             summary.incident_count,
             summary.total_llm_cost.0,
@@ -220,7 +224,7 @@ mod tests {
     fn sums_saturate() {
         let scope = Scope::default();
         let much = [ledger("shop", [entry(1.5e308, noon()), entry(1.5e308, noon())])];
-        let json = serde_json::to_value(cost(&much, [], &scope, &Period::of(&scope, 30, noon()))).unwrap();
+        let json = serde_json::to_value(cost(&much, NO_INCIDENTS, &scope, &Period::of(&scope, 30, noon()))).unwrap();
         assert_eq!(json["totalLLMCost"].as_f64(), Some(f64::MAX));
         assert_eq!(json["costPerIncident"].as_f64(), Some(f64::MAX));
     }
@@ -251,7 +255,7 @@ mod tests {
     #[test]
     fn entry_expires_after_30_days() {
         let period = Period::of(&Scope::default(), 30, noon());
-        let change = |scope: &Scope| next_change_of_cost(&ledgers(), [], scope, &period);
+        let change = |scope: &Scope| next_change_of_cost(&ledgers(), NO_INCIDENTS, scope, &period);
         assert_eq!(
             change(&Scope::default()),
             Some(at("2026-10-20T12:00:00Z") + 1.nanosecond())

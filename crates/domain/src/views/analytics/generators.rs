@@ -139,3 +139,12 @@ pub(super) fn scopes() -> impl Strategy<Value = Scope> {
         ..Scope::default()
     })
 }
+
+/// `issue` finds an incident by its namespace and name.
+pub(super) fn reported<'a>(
+    plan: &'a RemediationPlan,
+    issue: impl Fn(&str, &str) -> Option<&'a Issue>,
+) -> super::ReportedPlan<'a> {
+    let namespace = plan.namespace();
+    super::ReportedPlan::new(plan, issue(namespace, &plan.spec.issue_ref.name))
+}

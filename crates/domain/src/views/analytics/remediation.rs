@@ -2,19 +2,18 @@
 //! plan: the plan of an open incident counts as failed, and the duration of all plans of an
 //! incident counts for each of its strategies.
 
-use super::{Mean, Scope, elapsed};
-use crate::incidents::record::{history::is_only_proposed, status};
+use super::{Mean, ReportedPlan, Scope, entry};
 use opsdeck_api::analytics::RemediationStat;
-use opsdeck_resources::{Issue, IssueState, RemediationPlan, Typed};
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, HashMap},
 };
 
 /// The strategies of one incident.
+#[derive(Default)]
 struct IncidentPlans<'a> {
-    strategies: BTreeSet<&'a str>,
-    resolved: bool,
+    strategies: Vec<&'a str>,
+    is_resolved: bool,
     duration: Mean,
 }
 
@@ -28,16 +27,30 @@ pub(super) struct Counts {
 
 /// Returns the statistics per strategy, most frequent first. Plans without an incident are ignored.
 pub fn remediation_stats<'a>(
-    plans: impl IntoIterator<Item = &'a RemediationPlan>,
-    issue: impl Fn(&str, &str) -> Option<&'a Issue>,
+    plans: impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
     scope: &Scope,
 ) -> Vec<RemediationStat> {
-    let mut strategies: BTreeMap<&str, Counts> = BTreeMap::new();
-    for incident in plans_by_incident(plans, issue, scope) {
+    let plans: Vec<_> = scope.started_plans(plans).collect();
+    let mut incidents = HashMap::<&str, IncidentPlans<'_>>::with_capacity(plans.len());
+    for ReportedPlan { facts, .. } in &plans {
+        let Some(is_resolved) = facts.is_incident_resolved else {
+            continue;
+        };
+        let incident = incidents.entry(&facts.incident).or_default();
+        incident.is_resolved = is_resolved;
+        incident.strategies.push(&facts.strategy);
+        if let Some(duration) = facts.duration {
+            incident.duration.add(duration);
+        }
+    }
+    let mut strategies: BTreeMap<String, Counts> = BTreeMap::new();
+    for mut incident in incidents.into_values() {
+        incident.strategies.sort_unstable();
+        incident.strategies.dedup();
         for strategy in incident.strategies {
-            let counts = strategies.entry(strategy).or_default();
+            let counts = entry(&mut strategies, strategy);
             counts.total += 1;
-            counts.successful += u64::from(incident.resolved);
+            counts.successful += u64::from(incident.is_resolved);
             counts.duration.merge(incident.duration);
         }
     }
@@ -59,46 +72,9 @@ pub(super) fn most_frequent_first(counts: BTreeMap<impl Into<String>, Counts>) -
     stats
 }
 
-fn plans_by_incident<'a>(
-    plans: impl IntoIterator<Item = &'a RemediationPlan>,
-    issue: impl Fn(&str, &str) -> Option<&'a Issue>,
-    scope: &Scope,
-) -> impl Iterator<Item = IncidentPlans<'a>> {
-    let mut plans_by_incident: BTreeMap<(&str, &str), IncidentPlans<'_>> = BTreeMap::new();
-    for plan in scope.select(plans).filter(|plan| !is_only_proposed(plan)) {
-        let target = (plan.namespace(), plan.spec.issue_ref.name.as_str());
-        let Some(issue) = issue(target.0, target.1) else {
-            continue;
-        };
-        let incident = plans_by_incident.entry(target).or_insert_with(|| IncidentPlans {
-            strategies: BTreeSet::new(),
-            resolved: status::state(issue) == IssueState::Resolved,
-            duration: Mean::default(),
-        });
-        incident.strategies.insert(strategy(plan));
-        if let Some((started, completed)) = plan.status.as_ref().and_then(|it| it.started_at.zip(it.completed_at)) {
-            incident.duration.add(elapsed(started, completed));
-        }
-    }
-    plans_by_incident.into_values()
-}
-
-/// Returns the first action of a plan, or the strategy in agentic mode.
-pub(super) fn strategy(plan: &RemediationPlan) -> &str {
-    let spec = &plan.spec;
-    if !spec.agentic_mode {
-        return spec.actions.first().map_or("Unknown", |action| action.action.as_str());
-    }
-    if !spec.strategy.is_empty() {
-        return &spec.strategy;
-    }
-    let mut done = spec.agentic_history.iter().filter_map(|step| step.action.as_ref());
-    done.next().map_or("Agentic", |action| action.action.as_str())
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{remediation_stats, strategy};
+    use super::{super::plan_facts::strategy, remediation_stats};
     use crate::views::analytics::{
         Scope,
         generators::{self, all, find, within},
@@ -110,7 +86,7 @@ mod tests {
 
     fn stats(plans: &[Fixture<RemediationPlan>], issues: &[Fixture<Issue>], scope: &Scope) -> Vec<RemediationStat> {
         let issue = |namespace: &str, name: &str| find(issues, namespace, name);
-        remediation_stats(all(plans), issue, scope)
+        remediation_stats(all(plans).map(|plan| generators::reported(plan, issue)), scope)
     }
 
     fn does(issue: &str, what: ActionType) -> Fixture<RemediationPlan> {

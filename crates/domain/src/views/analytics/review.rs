@@ -7,6 +7,7 @@ use super::{
 use crate::{
     formats::duration::later,
     investigations::record,
+    shares::AnyIncident,
     storage::{cipher::Cipher, wire},
 };
 use jiff::{SignedDuration, Timestamp, Zoned, civil::Date};
@@ -16,7 +17,7 @@ use opsdeck_api::{
     verdict::{ChangeVerdict, VerdictState},
 };
 use opsdeck_diagnosis::{Change, ResourceRef};
-use opsdeck_resources::{AIInsight, Issue, PostMortem, Typed as _};
+use opsdeck_resources::{AIInsight, PostMortem, Typed as _};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -87,7 +88,11 @@ pub fn review(objects: ReviewObjects<'_>, (scope, wanted): (&Scope, &[String]), 
         periods: periods.iter().enumerate().map(describe).collect(),
         pages_by_hour,
         repeated_causes: repeated_causes(&incidents, &periods),
-        noisiest: noisiest(counted(&incidents, &periods[0]).map(|it| it.issue), &recent, now),
+        noisiest: noisiest(
+            counted(&incidents, &periods[0]).map(|reported| reported.incident),
+            &recent,
+            now,
+        ),
         open_follow_up_count,
         open_follow_ups,
         long_silences: objects
@@ -141,8 +146,8 @@ fn findings(
     if verdicts.is_empty() {
         return counts;
     }
-    for ReportedIncident { issue, .. } in incidents.iter().filter(|it| it.facts.is_counted()) {
-        let Some(verdicts) = verdicts.get(&(issue.namespace(), issue.name())) else {
+    for ReportedIncident { incident, .. } in incidents.iter().filter(|it| it.facts.is_counted()) {
+        let Some(verdicts) = verdicts.get(&(incident.namespace(), incident.name())) else {
             continue;
         };
         for verdict in verdicts {
@@ -191,13 +196,17 @@ fn dates(
     counts.into_iter().map(count).collect()
 }
 
-fn noisiest<'a>(issues: impl Iterator<Item = &'a Issue>, pages: &[Page<'a>], now: &Zoned) -> Vec<NoisyResource> {
+fn noisiest<'a>(
+    incidents: impl Iterator<Item = AnyIncident<'a>>,
+    pages: &[Page<'a>],
+    now: &Zoned,
+) -> Vec<NoisyResource> {
     let mut counts = BTreeMap::<_, NoisyResource>::new();
-    for issue in issues {
-        counts.entry(&issue.spec.resource).or_default().incidents += 1;
+    for incident in incidents {
+        counts.entry(incident.subject()).or_default().incidents += 1;
     }
-    for &(at, issue) in pages {
-        let count = counts.entry(&issue.spec.resource).or_default();
+    for &(at, incident) in pages {
+        let count = counts.entry(incident.subject()).or_default();
         count.pages += 1;
         count.pages_at_night += u64::from(is_night(at, now));
     }

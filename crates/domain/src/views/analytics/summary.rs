@@ -1,16 +1,13 @@
 //! The numbers on the overview page.
 
-use super::{Scope, increment};
-use crate::{
-    incidents::record::{history::is_only_proposed, origin::is_chaos, status},
-    monitoring::slo,
-};
+use super::{ReportedIncident, ReportedPlan, Scope, increment};
+use crate::monitoring::slo;
 use opsdeck_api::analytics::AnalyticsSummary;
 use opsdeck_resources::{
-    ApprovalRequest, ApprovalState, Issue, IssueState, PlanState, PostMortem, PostMortemState, RemediationPlan,
-    Runbook, ServiceLevelObjective, Severity, Typed,
+    ApprovalRequest, ApprovalState, IssueState, PlanState, PostMortem, PostMortemState, Runbook, ServiceLevelObjective,
+    Severity,
 };
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 
 /// The objects for the summary, in any order.
 #[derive(Clone, Debug)]
@@ -23,22 +20,21 @@ pub struct SummaryObjects<I, R, P, B, S, A> {
     pub approvals: A,
 }
 
-/// Returns the summary. `issue` looks up incidents outside of the scope too.
+/// Returns the summary.
 pub fn summary<'a>(
     objects: SummaryObjects<
-        impl IntoIterator<Item = &'a Issue>,
-        impl IntoIterator<Item = &'a RemediationPlan>,
+        impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+        impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
         impl IntoIterator<Item = &'a PostMortem>,
         impl IntoIterator<Item = &'a Runbook>,
         impl IntoIterator<Item = &'a ServiceLevelObjective>,
         impl IntoIterator<Item = &'a ApprovalRequest>,
     >,
-    issue: impl Fn(&str, &str) -> Option<&'a Issue>,
     scope: &Scope,
 ) -> AnalyticsSummary {
     let mut figures = AnalyticsSummary::default();
     count_issues(objects.issues, scope, &mut figures);
-    count_plans(objects.plans, issue, scope, &mut figures);
+    count_plans(objects.plans, scope, &mut figures);
     for postmortem in scope.select(objects.postmortems) {
         let owed = postmortem
             .status
@@ -59,18 +55,21 @@ pub fn summary<'a>(
     figures
 }
 
-fn count_issues<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope, figures: &mut AnalyticsSummary) {
+fn count_issues<'a>(
+    issues: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+    scope: &Scope,
+    figures: &mut AnalyticsSummary,
+) {
     let mut risk = 0.0;
-    for issue in scope.select(issues) {
-        let state = issue.status.as_ref().map(|status| &status.state);
-        risk += f64::from(issue.spec.risk_score);
+    for ReportedIncident { facts, .. } in scope.select_incidents(issues) {
+        risk += f64::from(facts.risk_score);
         figures.total_issues += 1;
-        figures.resolved_issues += u64::from(state == Some(&IssueState::Resolved));
-        figures.contained_issues += u64::from(state == Some(&IssueState::Contained));
-        figures.open_issues += u64::from(status::is_open(issue));
-        figures.critical_issues += u64::from(issue.spec.severity == Severity::Critical);
-        figures.chaos_induced_issues += u64::from(is_chaos(issue));
-        increment(&mut figures.severity_breakdown, issue.spec.severity.as_str());
+        figures.resolved_issues += u64::from(facts.state == Some(IssueState::Resolved));
+        figures.contained_issues += u64::from(facts.state == Some(IssueState::Contained));
+        figures.open_issues += u64::from(facts.is_open);
+        figures.critical_issues += u64::from(facts.severity == Severity::Critical);
+        figures.chaos_induced_issues += u64::from(facts.is_chaos);
+        increment(&mut figures.severity_breakdown, facts.severity.as_str());
     }
     if figures.total_issues > 0 {
         figures.avg_risk_score = (risk / figures.total_issues as f64).into();
@@ -78,23 +77,22 @@ fn count_issues<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope, 
 }
 
 fn count_plans<'a>(
-    plans: impl IntoIterator<Item = &'a RemediationPlan>,
-    issue: impl Fn(&str, &str) -> Option<&'a Issue>,
+    plans: impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
     scope: &Scope,
     figures: &mut AnalyticsSummary,
 ) {
-    let mut remedied = BTreeSet::new();
-    for plan in scope.select(plans).filter(|plan| !is_only_proposed(plan)) {
-        let state = plan.status.as_ref().map(|status| &status.state);
+    let plans: Vec<_> = scope.started_plans(plans).collect();
+    let mut remedied = HashSet::with_capacity(plans.len());
+    for ReportedPlan { facts, .. } in &plans {
         figures.total_remediations += 1;
-        figures.successful_remediations += u64::from(state == Some(&PlanState::Completed));
-        figures.failed_remediations += u64::from(matches!(state, Some(PlanState::Failed | PlanState::RolledBack)));
-        let target = (plan.namespace(), plan.spec.issue_ref.name.as_str());
-        if remedied.insert(target)
-            && let Some(issue) = issue(target.0, target.1)
+        figures.successful_remediations += u64::from(facts.state == Some(PlanState::Completed));
+        figures.failed_remediations +=
+            u64::from(matches!(facts.state, Some(PlanState::Failed | PlanState::RolledBack)));
+        if let Some(is_resolved) = facts.is_incident_resolved
+            && remedied.insert(&facts.incident)
         {
             figures.remediated_issues += 1;
-            figures.resolved_by_remediation += u64::from(status::state(issue) == IssueState::Resolved);
+            figures.resolved_by_remediation += u64::from(is_resolved);
         }
     }
 }
@@ -126,16 +124,16 @@ mod tests {
 
     impl SummaryData {
         fn figures(&self, scope: &Scope) -> AnalyticsSummary {
+            let issue = |namespace: &str, name: &str| find(&self.issues, namespace, name);
             let objects = SummaryObjects {
                 issues: all(&self.issues),
-                plans: all(&self.plans),
+                plans: all(&self.plans).map(|plan| generators::reported(plan, issue)),
                 postmortems: all(&self.postmortems),
                 runbooks: all(&self.runbooks),
                 objectives: all(&self.objectives),
                 approvals: all(&self.approvals),
             };
-            let issue = |namespace: &str, name: &str| find(&self.issues, namespace, name);
-            summary(objects, issue, scope)
+            summary(objects, scope)
         }
     }
 

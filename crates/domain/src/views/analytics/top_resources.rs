@@ -1,21 +1,25 @@
 //! Resources with the most incidents.
 
-use super::Scope;
+use super::{ReportedIncident, Scope};
 use jiff::Timestamp;
 use opsdeck_api::analytics::TopResource;
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_resources::moment;
 use std::{cmp::Reverse, collections::BTreeMap};
 
 /// Returns resources by number of incidents, then by kind, namespace and name.
-pub fn top_resources<'a>(issues: impl IntoIterator<Item = &'a Issue>, limit: usize, scope: &Scope) -> Vec<TopResource> {
+pub fn top_resources<'a>(
+    issues: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+    limit: usize,
+    scope: &Scope,
+) -> Vec<TopResource> {
     let mut resources: BTreeMap<(&str, &str, &str), (u64, Timestamp)> = BTreeMap::new();
-    for issue in scope.select(issues) {
-        let resource = &issue.spec.resource;
+    for ReportedIncident { incident, facts } in scope.select_incidents(issues) {
+        let resource = incident.subject();
         let (count, last) = resources
             .entry((&resource.kind, &resource.namespace, &resource.name))
-            .or_insert((0, issue.created_or_zero()));
+            .or_insert((0, facts.created));
         *count += 1;
-        *last = issue.created_or_zero().max(*last);
+        *last = facts.created.max(*last);
     }
     let mut resources: Vec<_> = resources.into_iter().collect();
     // A stable sort keeps equal resources in the order of the map.
@@ -73,7 +77,10 @@ mod tests {
             ]
         );
         assert_eq!(top_resources(all(&issues), 1, &Scope::default()), top[..1]);
-        assert_eq!(top_resources([], 10, &Scope::default()), []);
+        assert_eq!(
+            top_resources(Vec::<&opsdeck_resources::Issue>::new(), 10, &Scope::default()),
+            []
+        );
     }
 
     #[test]

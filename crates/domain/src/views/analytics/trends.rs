@@ -1,9 +1,8 @@
 //! Number of incidents over time.
 
-use super::{Scope, increment};
+use super::{ReportedIncident, Scope, increment};
 use jiff::{ToSpan as _, civil::Date};
 use opsdeck_api::analytics::TrendPoint;
-use opsdeck_resources::{Issue, Typed as _};
 use std::collections::BTreeMap;
 
 /// Length of a bucket.
@@ -15,15 +14,19 @@ pub enum Bucket {
 }
 
 /// Returns the number of incidents per bucket, oldest first, without empty buckets.
-pub fn trends<'a>(issues: impl IntoIterator<Item = &'a Issue>, bucket: Bucket, scope: &Scope) -> Vec<TrendPoint> {
+pub fn trends<'a>(
+    issues: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
+    bucket: Bucket,
+    scope: &Scope,
+) -> Vec<TrendPoint> {
     let mut buckets: BTreeMap<Date, BTreeMap<String, u64>> = BTreeMap::new();
-    for issue in scope.select(issues) {
-        let day = scope.day(issue.created_or_zero());
+    for ReportedIncident { facts, .. } in scope.select_incidents(issues) {
+        let day = scope.day(facts.created);
         let start = match bucket {
             Bucket::Day => day,
             Bucket::Week => upstream_week(day),
         };
-        increment(buckets.entry(start).or_default(), issue.spec.severity.as_str());
+        increment(buckets.entry(start).or_default(), facts.severity.as_str());
     }
     buckets
         .into_iter()

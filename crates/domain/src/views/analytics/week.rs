@@ -6,17 +6,18 @@ use crate::{
         duration::{self, later},
         text::{clean, shorten},
     },
-    incidents::record::{ending::Ending, origin},
+    incidents::record::ending::Ending,
     postmortem::follow_ups,
+    shares::AnyIncident,
     storage::wire,
 };
 use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::{
-    Silence,
+    ResourceRef, Silence,
     analytics::{CauseCount, DAY_HOURS, OpenFollowUp, RepeatedCause, WeekFigures, WeekReview},
 };
 use opsdeck_diagnosis::Cause;
-use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
+use opsdeck_resources::{PostMortem, Typed as _, moment};
 use std::{
     cell::LazyCell,
     cmp::Reverse,
@@ -71,21 +72,21 @@ pub(super) fn is_long(silence: &Silence, scope: &Scope) -> bool {
 }
 
 /// The time of a page, and its incident.
-pub(super) type Page<'a> = (Timestamp, &'a Issue);
+pub(super) type Page<'a> = (Timestamp, AnyIncident<'a>);
 
 /// One event on several channels is one page, and so is the summary of a storm.
 pub(super) fn pages<'a>(incidents: &[ReportedIncident<'a>]) -> Vec<Page<'a>> {
     let mut pages = BTreeMap::new();
-    for ReportedIncident { issue, facts } in incidents {
+    for ReportedIncident { incident, facts } in incidents {
         for page in &facts.pages {
             let key = match *page {
-                SentPage::Own(at) => (at, Some((issue.namespace(), issue.name()))),
+                SentPage::Own(at) => (at, Some((incident.namespace(), incident.name()))),
                 SentPage::Summary(at) => (at, None),
             };
-            pages.entry(key).or_insert(*issue);
+            pages.entry(key).or_insert(*incident);
         }
     }
-    pages.into_iter().map(|((at, _), issue)| (at, issue)).collect()
+    pages.into_iter().map(|((at, _), incident)| (at, incident)).collect()
 }
 
 pub(super) fn is_night(at: Timestamp, now: &Zoned) -> bool {
@@ -132,7 +133,7 @@ pub(super) fn counted<'a>(
 pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Range<Timestamp>]) -> Vec<CauseCount> {
     let mut counts = BTreeMap::<&str, CauseCount>::new();
     for (age, period) in periods.iter().take(2).enumerate() {
-        for ReportedIncident { issue, facts } in counted(incidents, period) {
+        for ReportedIncident { incident, facts } in counted(incidents, period) {
             let Some(cause) = &facts.cause else { continue };
             let count = counts.entry(cause).or_default();
             if age > 0 {
@@ -140,9 +141,10 @@ pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Ran
                 continue;
             }
             count.incidents += 1;
-            let has_room = count.names.len() < MAX_NAMES && !count.names.contains(&issue.spec.resource.name);
-            if has_room && !origin::problem(issue).has_parts() {
-                count.names.push(issue.spec.resource.name.clone());
+            let subject = incident.subject();
+            let has_room = count.names.len() < MAX_NAMES && !count.names.contains(&subject.name);
+            if has_room && !ResourceRef::is_group_kind(&subject.kind) {
+                count.names.push(subject.name.clone());
             }
         }
     }
@@ -165,9 +167,9 @@ pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Ran
 fn causes_by_object(incidents: &[ReportedIncident<'_>], weeks: &[Range<Timestamp>; 2]) -> Vec<RepeatedCause> {
     let mut counts = BTreeMap::<_, [u64; 2]>::new();
     for (age, week) in weeks.iter().enumerate() {
-        for ReportedIncident { issue, facts } in counted(incidents, week) {
+        for ReportedIncident { incident, facts } in counted(incidents, week) {
             if let Some(cause) = facts.cause.as_deref() {
-                counts.entry((&issue.spec.resource, cause)).or_default()[age] += 1;
+                counts.entry((incident.subject(), cause)).or_default()[age] += 1;
             }
         }
     }
@@ -191,7 +193,7 @@ pub(super) fn open_follow_ups<'a>(
     limit: usize,
     now: &Zoned,
 ) -> (Vec<OpenFollowUp>, usize) {
-    let names = incidents.iter().map(|it| (it.issue.namespace(), it.issue.name()));
+    let names = incidents.iter().map(|it| (it.incident.namespace(), it.incident.name()));
     let names = LazyCell::new(|| names.collect::<HashSet<_>>());
     let is_owned = |it: &PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
     let (mut all, mut count, today) = (Vec::new(), 0, now.date().to_string());

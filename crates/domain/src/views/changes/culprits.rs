@@ -1,17 +1,12 @@
 //! The changes to which the evidence of incidents points.
 
-use crate::incidents::record::{
-    changes,
-    ending::{self, Ending},
-};
+use crate::{incidents::record::ending::Ending, shares::AnyIncident};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     diagnosis::Blame,
-    incident::NUMBER_LABEL,
     verdict::{ChangeVerdict, VerdictIncident, VerdictState},
 };
 use opsdeck_diagnosis::{Change, ResourceRef};
-use opsdeck_resources::{Issue, Typed as _};
 use std::collections::BTreeMap;
 
 /// An incident can have the time of a revision, which is a little later than that of its write.
@@ -21,20 +16,20 @@ const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
 pub struct Culprits(BTreeMap<ResourceRef, Vec<(Timestamp, VerdictIncident)>>);
 
 impl Culprits {
-    pub fn of<'a>(issues: impl Iterator<Item = &'a Issue>, own_namespace: &str) -> Self {
+    pub fn of<'a>(incidents: impl Iterator<Item = AnyIncident<'a>>, own_namespace: &str) -> Self {
         let mut all = Self::default();
-        for issue in issues.filter(|it| ending::of(it) != Some(Ending::Dismissed)) {
-            for change in changes::stored(issue) {
+        for incident in incidents.filter(|incident| incident.ending() != Some(Ending::Dismissed)) {
+            for change in incident.changes() {
                 // A tenant can write an Issue, which is then a claim about their namespace alone.
-                let has_say = [own_namespace, change.resource.namespace.as_str()].contains(&issue.namespace());
+                let has_say = [own_namespace, change.resource.namespace.as_str()].contains(&incident.namespace());
                 if has_say
                     && change.blame == Some(Blame::Evidence)
                     && let Some(time) = change.time
                 {
                     let incident = VerdictIncident {
-                        namespace: issue.namespace().to_owned(),
-                        name: issue.name().to_owned(),
-                        number: issue.label(NUMBER_LABEL).map(str::to_owned),
+                        namespace: incident.namespace().to_owned(),
+                        name: incident.name().to_owned(),
+                        number: incident.number().map(str::to_owned),
                     };
                     all.0.entry(change.resource).or_default().push((time, incident));
                 }

@@ -47,7 +47,7 @@ fn withdrawn_request_is_counted_apart() {
     let (object, mut request) = (object(&plan), mirror::request(&plan).unwrap());
     request.metadata.clone_from(&object.metadata);
     let objects = ComplianceObjects {
-        issues: [],
+        issues: Vec::<&opsdeck_resources::Issue>::new(),
         plans: [&object],
         approvals: [&request],
         events: [],

@@ -5,6 +5,7 @@ use jiff::SignedDuration;
 use opsdeck_api::access::Scope;
 use opsdeck_api::phrase;
 use opsdeck_domain::history::Sources;
+use opsdeck_domain::shares::AnyIncident;
 use opsdeck_domain::{
     fixes::{
         FixRecord, FixState, Origin, mirror,
@@ -97,7 +98,7 @@ fn postmortem_names_approvers_and_undo() {
         let facts = Facts {
             sources: Sources {
                 plans: vec![&plan],
-                ..Sources::new(&issue, Scope::Namespaces(vec!["shop".into()]))
+                ..Sources::new(AnyIncident::Stored(&issue), Scope::Namespaces(vec!["shop".into()]))
             },
             cluster: "prod",
             evidence: "FATAL no heap".into(),
@@ -161,7 +162,7 @@ fn postmortem_outlasts_deleted_fix() {
     let next = |plans: Vec<&RemediationPlan>, postmortem: &opsdeck_resources::PostMortem| {
         let sources = Sources {
             plans,
-            ..Sources::new(&issue, Scope::Cluster)
+            ..Sources::new(AnyIncident::Stored(&issue), Scope::Cluster)
         };
         let facts = Facts {
             sources,

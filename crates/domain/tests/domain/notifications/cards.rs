@@ -11,8 +11,8 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     notifications::texts::message::{FixStage, Subject},
+    shares,
     storage::stored::keys,
-    views::shares,
 };
 use opsdeck_resources::{
     AIInsight,

@@ -252,7 +252,7 @@ fn silence_has_a_reason() {
         let mut case = Case::new(&[Slack]);
         change(&mut case);
         case.advance();
-        assert!(!view::is_anybody_told(&case.issue));
+        assert!(!view::Deliveries::of(&case.issue).is_anybody_told());
         let reason = view::why_nobody(&case.issue, &[], &case.routes, noon());
         assert!(reason.contains(expected), "{reason}");
     }

@@ -1,10 +1,11 @@
 //! List item of incidents.
 
 use super::{Context, Project, Projection};
-use crate::catalog::{Mark, context::MAX_TITLE_CHARS, row::Facts};
+use crate::catalog::{Listed, Mark, Row, context::MAX_TITLE_CHARS, row::Facts, tables::Projections};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
+    access::Scope,
     diagnosis::IncidentDiagnosis,
     fix::FixState,
     incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Reopened, Snoozed},
@@ -13,16 +14,20 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     fixes,
+    fleet::federation,
     formats::text,
     incidents::{
-        evidence::{members, redaction, report},
-        record::{impact, incident::Incident, status},
+        evidence::{redaction, report},
+        explanations::spending,
+        record::{impact, incident::Incident},
     },
     masking, notifications,
-    storage::wire,
+    shares::{AnyIncident, TeamShare},
     views::analytics::IncidentFacts,
 };
-use opsdeck_resources::{AIInsight, ConditionStatus, Issue, IssueState, Severity, Typed, issue::CAUSE_LABEL, moment};
+use opsdeck_resources::{
+    AIInsight, ConditionStatus, Issue, IssueState, Kind, Severity, Typed, issue::CAUSE_LABEL, moment,
+};
 use std::collections::BTreeSet;
 
 const REQUIRES_HUMAN_ACTION: &str = "RequiresHumanAction";
@@ -31,37 +36,33 @@ const MAX_NAMED_MEMBERS: usize = 3;
 /// Limits the memory of a row.
 const MAX_SEARCHED_CHARS: usize = 300;
 
-/// Returns the list item. `issue` has the fields that the ChatCLI operator's API passes through.
-fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Item = FixState>) -> IncidentItem {
+/// Returns the list item, without the values of other objects.
+fn incident_item(incident: Incident, any: AnyIncident<'_>, fixes: impl IntoIterator<Item = FixState>) -> IncidentItem {
     let time = |at: Option<Timestamp>| at.map(moment::format).unwrap_or_default();
+    let metadata = any.metadata();
     let closure = incident.state.closure();
-    let (meta, spec) = (&issue.metadata, &issue.spec);
-    let status = issue.status.clone().unwrap_or_default();
-    let (requires_human_action, required_action) = human_action(issue);
-    let chaos_experiment = chaos_experiment(issue);
     let is_resolved_by_person = closure.is_some_and(|closure| closure.by.is_some());
-    IncidentItem {
+    let has_further_alert = |issue| notifications::record::DeliveryRecord::of(issue).has_further_alert();
+    let item = IncidentItem {
         status: incident.status(fixes),
         name: incident.name,
-        number: None,
         namespace: incident.namespace,
-        title: title(issue),
+        title: title(any),
         severity: incident.severity.to_string(),
-        source: spec.source.to_string(),
-        signal_type: spec.signal_type.clone(),
+        source: incident.source,
+        signal_type: incident.signal_type,
         resource: incident.subject,
         owner: incident.owner,
         cause: incident.cause.unwrap_or_default(),
-        cause_summary: String::new(),
-        description: spec.description.clone(),
-        risk_score: spec.risk_score,
-        state: status.state.to_string(),
-        detected_at: status.detected_at.map(moment::format),
-        resolved_at: status.resolved_at.map(moment::format),
+        description: incident.description,
+        risk_score: incident.risk_score,
+        state: incident.state.issue_state().to_string(),
+        detected_at: Some(moment::format(incident.outage.began_at)),
+        resolved_at: closure.map(|closure| moment::format(closure.at)),
         resolution: if is_resolved_by_person {
-            Phrase::verbatim(status.resolution)
+            Phrase::verbatim(incident.resolution)
         } else {
-            status.resolution
+            incident.resolution
         },
         ending: closure.and_then(|closure| closure.ending),
         resolved_by: closure.and_then(|closure| closure.by.clone()),
@@ -70,47 +71,61 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
             at: time(reopening.at),
             reason: masking::text(&reopening.reason).into_owned(),
         }),
-        remediation_attempts: status.remediation_attempts,
-        max_remediation_attempts: status.max_remediation_attempts,
-        creation_timestamp: wire::created_or_zero(meta),
-        labels: wire::labels(meta),
-        annotations: wire::annotations(meta),
-        chaos_induced: chaos_experiment.is_some(),
-        chaos_experiment: chaos_experiment.unwrap_or_default().to_owned(),
-        requires_human_action,
-        required_action,
+        creation_timestamp: moment::format(incident.created_at),
+        labels: metadata.labels,
+        annotations: metadata.annotations,
         acknowledged: incident.responses.acknowledgement.map(|acknowledgement| Acknowledged {
             by: acknowledgement.act.by.unwrap_or_default(),
             at: time(acknowledgement.act.at),
             partial: acknowledgement.is_partial,
-            outdated: closure.is_none() && notifications::record::DeliveryRecord::of(issue).has_further_alert(),
+            outdated: closure.is_none() && any.stored().is_some_and(has_further_alert),
         }),
         snoozed: incident.responses.snooze.map(|snooze| Snoozed {
             by: snooze.by.unwrap_or_default(),
             until: moment::format(snooze.until),
         }),
-        silenced: None,
-        uncapped_severity: None,
         correction: incident.responses.correction,
-        post_mortem: None,
-        tracker_issue: opsdeck_domain::postmortem::tracker::of_incident(issue),
         assigned: incident.responses.assignment.map(|assignment| Assigned {
             to: assignment.to,
             by: assignment.act.by.unwrap_or_default(),
             at: time(assignment.act.at),
         }),
         comments: incident.responses.comments,
-        shared: None,
-        paged: notifications::view::paged(issue),
+        paged: any.deliveries().paged(),
+        ..IncidentItem::default()
+    };
+    match any.source_issue() {
+        Some(issue) => with_stored_fields(item, issue),
+        None => item,
+    }
+}
+
+/// Adds the fields that the ChatCLI operator's API passes through.
+fn with_stored_fields(item: IncidentItem, issue: &Issue) -> IncidentItem {
+    let status = issue.status.clone().unwrap_or_default();
+    let (requires_human_action, required_action) = human_action(issue);
+    let chaos_experiment = chaos_experiment(issue);
+    IncidentItem {
+        state: status.state.to_string(),
+        detected_at: status.detected_at.map(moment::format),
+        resolved_at: status.resolved_at.map(moment::format),
+        remediation_attempts: status.remediation_attempts,
+        max_remediation_attempts: status.max_remediation_attempts,
+        chaos_induced: chaos_experiment.is_some(),
+        chaos_experiment: chaos_experiment.unwrap_or_default().to_owned(),
+        requires_human_action,
+        required_action,
+        tracker_issue: opsdeck_domain::postmortem::tracker::of_incident(issue),
+        ..item
     }
 }
 
 /// Returns the first line of the description, or the name of an incident that has none.
-fn title(issue: &Issue) -> Phrase {
-    issue.spec.description.edited(|description| {
+fn title(incident: AnyIncident<'_>) -> Phrase {
+    incident.description().edited(|description| {
         // A credential is not recognized after a cut.
         let description = masking::text(description.trim());
-        text::shorten(description.lines().next().unwrap_or(issue.name()), MAX_TITLE_CHARS)
+        text::shorten(description.lines().next().unwrap_or(incident.name()), MAX_TITLE_CHARS)
     })
 }
 
@@ -187,71 +202,108 @@ impl Project for Issue {
     }
 
     fn project(&self, context: &Context<'_>) -> Projection {
-        let diagnosis = diagnosis(self, context);
-        let members = if members::is_shared(self) {
-            &diagnosis.members[..]
-        } else {
-            &[]
-        };
-        let incident = Incident::of(self, context.now);
-        let is_open = incident.state.is_open();
-        let snoozed_until = incident.responses.snooze.as_ref().map(|snooze| snooze.until);
-        let mut plans = context.plans_of(self);
-        if is_open {
-            plans.extend(context.plans_of_members(self, members));
-        }
-        let fixes = plans.into_iter().map(fixes::state);
-        let effect = context.silences().on_issue(self, context.now);
-        let lowered = effect.lowered(&self.spec.severity);
-        let severity = lowered.as_ref().unwrap_or(&self.spec.severity);
-        let mut item = IncidentItem {
-            severity: severity.to_string(),
-            uncapped_severity: lowered.is_some().then(|| self.spec.severity.to_string()),
-            silenced: (effect.silenced.filter(|_| is_open)).map(|(until, id)| Silenced {
-                id,
-                until: (until < Timestamp::MAX).then(|| moment::format(until)),
-            }),
-            cause_summary: text::shorten(&diagnosis.cause, MAX_SUMMARY_CHARS),
-            shared: extent(members),
-            post_mortem: context.post_mortem_of(self).map(str::to_owned),
-            ..incident_item(incident, self, fixes)
-        };
-        item.number = item.number();
-        let state = Some(&*item.state).filter(|state| !state.is_empty());
-        let state = state.unwrap_or(NO_STATE).to_owned();
-        Projection::of(&item)
-            .text([
-                &*item.description,
-                &format!("{}/{}", item.resource.kind, item.resource.name),
-                // The title on pages, such as "Memory high on payout-worker".
-                &format!("{} on {}", item.signal_type.replace('_', " "), item.resource.name),
-                &item.number().unwrap_or_default(),
-                item.assigned.as_ref().map_or("", |assigned| &assigned.to),
-            ])
-            .text(searched_texts(&diagnosis).iter().map(String::as_str))
-            .urgency(urgency(!item.is_open(), severity))
-            .until(effect.changes_at)
-            .flag("silenced", item.silenced.is_some())
-            .until(snoozed_until)
-            .flag("open", item.is_open())
-            .facts(Facts::Incident(IncidentFacts::of(self, diagnosis.certainty).into()))
-            .mark(Mark::Open, status::is_open(self))
-            .mark(Mark::Merged, impact::was_merged(self))
-            .mark(
-                Mark::AboutOthers,
-                members::is_shared(self) || self.spec.resource.namespace != self.namespace(),
-            )
-            .flag("chaos", item.chaos_induced)
-            .flag("acknowledged", item.acknowledged.is_some())
-            .flag("snoozed", item.snoozed.is_some())
-            .filter_value("severity", item.severity)
-            .filter_value("state", state)
-            .filter_value("stage", item.status.stage.as_str())
-            .filter_value("kind", item.resource.kind)
-            .filter_value("resource", item.resource.name)
-            .filter_value("owner", item.owner.unwrap_or_default())
-            .filter_value("cause", item.cause)
+        project(AnyIncident::Stored(self), &diagnosis(self, context), context)
     }
+}
+
+impl Listed for TeamShare {
+    const LIST: Kind = Kind::Issue;
+
+    fn compute(row: &Row<Self>, context: &Context<'_>) -> Projections {
+        (project_share(&row.object, context), None)
+    }
+}
+
+/// A share has only the row for limited callers.
+pub(in crate::catalog) fn project_share(share: &TeamShare, context: &Context<'_>) -> Projection {
+    let incident = AnyIncident::Share(share);
+    let scope = Scope::Namespaces(vec![incident.namespace().to_owned()]);
+    let diagnosis = IncidentDiagnosis {
+        members: redaction::members(incident.members(None), &scope),
+        ..incident.report(None, &scope)
+    };
+    let mut projection = project(incident, &diagnosis, context);
+    projection.visibility = context.visibility_of_share(incident);
+    projection
+}
+
+fn project(incident: AnyIncident<'_>, diagnosis: &IncidentDiagnosis, context: &Context<'_>) -> Projection {
+    let members = if incident.is_shared() {
+        &diagnosis.members[..]
+    } else {
+        &[]
+    };
+    let is_open = incident.is_open();
+    let mut plans = incident
+        .stored()
+        .map(|issue| context.plans_of(issue))
+        .unwrap_or_default();
+    if is_open {
+        plans.extend(context.plans_of_members(incident, members));
+    }
+    let fixes = plans.into_iter().map(fixes::state);
+    let effect = incident.silencing(context.silences(), context.now);
+    let lowered = effect.lowered(incident.severity());
+    let severity = lowered.as_ref().unwrap_or(incident.severity());
+    let typed = incident.typed(context.now);
+    let snoozed_until = typed.responses.snooze.as_ref().map(|snooze| snooze.until);
+    let mut item = IncidentItem {
+        severity: severity.to_string(),
+        uncapped_severity: lowered.is_some().then(|| incident.severity().to_string()),
+        silenced: (effect.silenced.filter(|_| is_open)).map(|(until, id)| Silenced {
+            id,
+            until: (until < Timestamp::MAX).then(|| moment::format(until)),
+        }),
+        cause_summary: text::shorten(&diagnosis.cause, MAX_SUMMARY_CHARS),
+        shared: extent(members),
+        post_mortem: context.post_mortem_of(incident).map(str::to_owned),
+        ..incident_item(typed, incident, fixes)
+    };
+    item.number = item.number();
+    let state = Some(&*item.state).filter(|state| !state.is_empty());
+    let state = state.unwrap_or(NO_STATE).to_owned();
+    Projection::of(&item)
+        .text([
+            &*item.description,
+            &format!("{}/{}", item.resource.kind, item.resource.name),
+            // The title on pages, such as "Memory high on payout-worker".
+            &format!("{} on {}", item.signal_type.replace('_', " "), item.resource.name),
+            &item.number().unwrap_or_default(),
+            item.assigned.as_ref().map_or("", |assigned| &assigned.to),
+        ])
+        .text(searched_texts(diagnosis).iter().map(String::as_str))
+        .urgency(urgency(!item.is_open(), severity))
+        .until(effect.changes_at)
+        .flag("silenced", item.silenced.is_some())
+        .until(snoozed_until)
+        .flag("open", item.is_open())
+        .facts(Facts::Incident(IncidentFacts::of(incident, diagnosis.certainty).into()))
+        .mark(Mark::Open, is_open)
+        .mark(Mark::Merged, incident.stored().is_some_and(impact::was_merged))
+        .mark(
+            Mark::AboutOthers,
+            incident.is_shared() || incident.subject().namespace != incident.namespace(),
+        )
+        .mark(
+            Mark::ModelUsage,
+            incident
+                .source_issue()
+                .is_some_and(|issue| !spending::stored(issue).is_empty()),
+        )
+        .mark(
+            Mark::Correlated,
+            !federation::correlations(incident.stored()).is_empty(),
+        )
+        .flag("chaos", item.chaos_induced)
+        .flag("acknowledged", item.acknowledged.is_some())
+        .flag("snoozed", item.snoozed.is_some())
+        .filter_value("severity", item.severity)
+        .filter_value("state", state)
+        .filter_value("stage", item.status.stage.as_str())
+        .filter_value("kind", item.resource.kind)
+        .filter_value("resource", item.resource.name)
+        .filter_value("owner", item.owner.unwrap_or_default())
+        .filter_value("cause", item.cause)
 }
 
 #[cfg(test)]
@@ -265,7 +317,7 @@ mod tests {
     use opsdeck_testkit::fixtures::{at, incident, noon};
 
     fn incident_item(issue: &Issue, now: Timestamp) -> IncidentItem {
-        super::incident_item(super::Incident::of(issue, now), issue, [])
+        super::incident_item(super::Incident::of(issue, now), issue.into(), [])
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! List items of policies.
 
 use super::{Context, Project, Projection, Visible};
+use crate::catalog::Listed;
 use opsdeck_api::{Number, policy::PolicyItem};
 use opsdeck_domain::{approvals::terms::requires_sign_in, masking, storage::wire};
 use opsdeck_resources::{ApprovalPolicy, EscalationPolicy, IncidentSLA, NotificationPolicy, Stored, Typed};
@@ -54,7 +55,7 @@ fn remove_zero_fractions(value: &mut Value) {
     }
 }
 
-impl<P: Policy + Visible> Project for P {
+impl<P: Policy + Visible + Listed> Project for P {
     fn project(&self, _context: &Context<'_>) -> Projection {
         Projection::of(&policy_item(self)).text(self.search_texts())
     }

@@ -10,16 +10,16 @@ use opsdeck_api::{
     postmortem::{AffectedResource, ExecutedAction, Feedback, PostMortemItem},
 };
 use opsdeck_domain::{
-    incidents::record::status::is_open,
     masking,
     postmortem::{content, editing, follow_ups, redacted, review_notes},
+    shares::AnyIncident,
     storage::{object::is_managed, wire},
     views::analytics::FollowUpFacts,
 };
-use opsdeck_resources::{Issue, Typed as _, moment, post_mortem::PostMortem, vocabulary::PostMortemState};
+use opsdeck_resources::{Typed as _, moment, post_mortem::PostMortem, vocabulary::PostMortemState};
 
-/// `issue` gives its title to a post-mortem that has none.
-pub fn postmortem_item(postmortem: &PostMortem, issue: Option<&Issue>) -> PostMortemItem {
+/// `incident` gives its title to a post-mortem that has none.
+pub fn postmortem_item(postmortem: &PostMortem, incident: Option<AnyIncident<'_>>) -> PostMortemItem {
     let (meta, spec) = (&postmortem.metadata, &postmortem.spec);
     let status = postmortem.status.clone().unwrap_or_default();
     let chaos_experiment = chaos_experiment(postmortem);
@@ -29,7 +29,7 @@ pub fn postmortem_item(postmortem: &PostMortem, issue: Option<&Issue>) -> PostMo
         name: wire::name(meta),
         namespace: wire::namespace(meta),
         title: title
-            .or(issue.map(content::title))
+            .or(incident.map(content::title))
             .unwrap_or_else(|| spec.issue_ref.name.clone()),
         cluster: postmortem.annotation(content::CLUSTER).unwrap_or_default().to_owned(),
         revision: editing::revision(postmortem),
@@ -85,7 +85,7 @@ pub fn postmortem_item(postmortem: &PostMortem, issue: Option<&Issue>) -> PostMo
         required_action: status.required_action,
         chaos_induced: chaos_experiment.is_some(),
         chaos_experiment: chaos_experiment.unwrap_or_default().to_owned(),
-        reopened: is_managed(postmortem) && issue.is_some_and(is_open),
+        reopened: is_managed(postmortem) && incident.is_some_and(AnyIncident::is_open),
         picture: None,
         events: Vec::new(),
     }
@@ -109,8 +109,8 @@ impl Project for PostMortem {
     }
 
     fn project(&self, context: &Context<'_>) -> Projection {
-        let issue = context.get::<Issue>(self.namespace(), &self.spec.issue_ref.name);
-        let item = postmortem_item(self, issue.map(|issue| &**issue));
+        let incident = context.incident(self.namespace(), &self.spec.issue_ref.name);
+        let item = postmortem_item(self, incident);
         let closed = item.state == PostMortemState::Closed.as_str() && !item.requires_human_action;
         Projection::of(&item)
             .text([

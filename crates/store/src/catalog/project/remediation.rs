@@ -1,6 +1,7 @@
 //! List item and details of remediation plans.
 
 use super::{Context, Project, Projection};
+use crate::catalog::row::Facts;
 use opsdeck_api::{
     Action, Phrase,
     fix::FixState,
@@ -11,9 +12,10 @@ use opsdeck_domain::{
     incidents::{evidence::redaction, record::history::is_only_proposed},
     masking,
     storage::wire,
+    views::analytics::PlanFacts,
 };
 use opsdeck_resources::{
-    moment,
+    Issue, Typed as _, moment,
     remediation_plan::{RemediationPlan, RemediationPlanStatus},
     shared,
     vocabulary::PlanState,
@@ -129,7 +131,9 @@ impl Project for RemediationPlan {
             Some(PlanState::Completed | PlanState::Failed | PlanState::RolledBack) => 2,
             _ => 1,
         };
+        let incident = context.get::<Issue>(self.namespace(), &item.issue_ref);
         Projection::of(&item)
+            .facts(Facts::Plan(PlanFacts::of(self, incident.map(|issue| &**issue)).into()))
             .text([
                 &*item.issue_ref,
                 &item.strategy,

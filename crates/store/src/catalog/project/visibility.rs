@@ -92,12 +92,8 @@ impl Visible for ClusterRegistration {
 }
 
 impl Visible for Issue {
-    fn subject(&self, context: &Context<'_>) -> Option<Visibility> {
-        let own = Visibility::of_resource(&self.spec.resource);
-        Some(match context.readers_of_root(self) {
-            Some(readers) => own.except(readers),
-            None => own,
-        })
+    fn subject(&self, _: &Context<'_>) -> Option<Visibility> {
+        Some(Visibility::of_resource(&self.spec.resource))
     }
 }
 
@@ -181,7 +177,7 @@ impl Visible for AuditEvent {
             ABOUT_OWN_NAMESPACE.iter().find(is_audited)?;
         }
         let object = Visibility::of_object(&audited.kind, &audited.namespace, &audited.name);
-        if incident.is_empty() {
+        if incident.is_empty() || is_share(incident) {
             return Some(object);
         }
         Some(object.and(context.visibility_of(Kind::Issue, self.namespace(), incident)?))

@@ -4,7 +4,6 @@ use super::{Thing, apply, at, loaded, namespaces, project, things};
 use crate::catalog::{Row, Selection, Sort, SortSource};
 use opsdeck_resources::Typed;
 use proptest::prelude::*;
-use serde_json::Value;
 use std::{cell::Cell, cmp::Reverse, collections::BTreeMap};
 
 #[derive(Clone, Debug)]
@@ -173,9 +172,9 @@ fn sort_reads_only_changed_items_again() {
             },
             language,
         };
-        let rows = table.all_sorted_as(&Selection::default().sorted(Sort::parse(order)), &source);
+        let rows = table.page_sorted_as(&Selection::default().sorted(Sort::parse(order)), (1, 10), &source);
         (
-            String::from_iter(rows.unwrap().iter().map(|row| row.name())),
+            String::from_iter(rows.unwrap().rows.iter().map(|row| row.name())),
             reads.take(),
         )
     };
@@ -208,15 +207,4 @@ fn unknown_sort_field_is_an_error() {
             .to_string()
             .starts_with("cannot sort by \"age\", use name, namespace, creationTimestamp, severity")
     );
-}
-
-#[test]
-fn page_joins_items() {
-    let table = loaded([Thing::named("ops", "a", 1), Thing::named("ops", "b", 1)], at(0));
-    let mut joined = vec![b'['];
-    table.page(&Selection::default(), 1, 10).unwrap().join(&mut joined);
-    joined.push(b']');
-    let items: Vec<Value> = serde_json::from_slice(&joined).unwrap();
-    let names: Vec<_> = items.iter().map(|item| &item["name"]).collect();
-    assert_eq!(names, ["a", "b"]);
 }

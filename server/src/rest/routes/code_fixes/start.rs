@@ -99,7 +99,7 @@ async fn start<K: Subject + Writable>(
         .incident
         .as_ref()
         .ok_or_else(|| Error::not_possible(NO_INCIDENT))?;
-    let issue = request.find_for_write_in::<Issue>(Some(incident.namespace()), incident.name())?;
+    let issue = request.find_for_write_in::<Issue>(Some(&incident.namespace), &incident.name)?;
     let (runner, agent) = request.coding_agent(&issue).map_err(Error::not_possible)?;
     if body
         .repository
@@ -169,9 +169,13 @@ impl ApiRequest {
         Ok(runner)
     }
 
+    pub(super) fn why_no_agent_for_share(&self) -> Phrase {
+        self.code_fix_runner().err().unwrap_or(NOT_ONE_TEAM.into())
+    }
+
     pub(super) fn coding_agent(&self, issue: &Issue) -> Result<(&Runner, &Agent), Phrase> {
         let runner = self.code_fix_runner()?;
-        if opsdeck_api::member::is_share(issue.name()) || issue.spec.resource.namespace != issue.namespace() {
+        if issue.spec.resource.namespace != issue.namespace() {
             return Err(NOT_ONE_TEAM.into());
         }
         let named = self.target_of(issue).repository;

@@ -25,12 +25,21 @@ const RUNBOOK_ANNOTATIONS: [&str; 2] = [
 
 /// Returns the report of an incident without what it says about objects outside the scope.
 pub fn report(issue: &Issue, insight: Option<&AIInsight>, scope: &Scope) -> IncidentDiagnosis {
-    report_with_logs(issue, insight, scope, &Scope::Namespaces(Vec::new()))
+    limited(
+        stored::of(issue, insight),
+        insight,
+        scope,
+        &Scope::Namespaces(Vec::new()),
+    )
 }
 
-/// Like [`report`], for a caller who may read the live logs of the namespaces in `logs`.
-pub fn report_with_logs(issue: &Issue, insight: Option<&AIInsight>, scope: &Scope, logs: &Scope) -> IncidentDiagnosis {
-    let mut report = stored::of(issue, insight);
+/// Limits a report for a caller who may read the live logs of the namespaces in `logs`.
+pub(crate) fn limited(
+    mut report: IncidentDiagnosis,
+    insight: Option<&AIInsight>,
+    scope: &Scope,
+    logs: &Scope,
+) -> IncidentDiagnosis {
     errors::limit_context(&mut report, logs);
     let mut report = match scope {
         Scope::Cluster => report,

@@ -1,9 +1,9 @@
 //! The objects that a silence selects at present.
 
-use super::{Facts, Silences, facts::reference, names};
 use crate::{
     fixes::Observed,
-    incidents::record::{origin, status::is_open},
+    notifications::silences::{Facts, Silences, reference},
+    shares::AnyIncident,
     storage::wire,
 };
 use jiff::Timestamp;
@@ -12,7 +12,7 @@ use opsdeck_api::{
     silence::{Silence, SilenceCover, SilenceMatches},
 };
 use opsdeck_diagnosis::Member;
-use opsdeck_resources::{Issue, ResourceRef};
+use opsdeck_resources::ResourceRef;
 use std::collections::BTreeSet;
 
 const MAX_LISTED_MATCHES: usize = 20;
@@ -21,7 +21,7 @@ const MAX_LISTED_MATCHES: usize = 20;
 pub fn matches<'a>(
     silence: &Silence,
     existing: &Silences,
-    issues: impl Iterator<Item = &'a Issue>,
+    incidents: impl Iterator<Item = AnyIncident<'a>>,
     observed: Option<&Observed>,
     scope: &Scope,
     now: Timestamp,
@@ -33,23 +33,23 @@ pub fn matches<'a>(
     let mut workloads = observed.map_or(Vec::new(), |it| visible(&it.census().workloads, scope));
     workloads.retain(|it| selects(&only_new, silence, it));
     workloads.sort();
-    let issues: Vec<_> = issues
-        .filter(|it| is_open(it) && only_new.selects_issue(silence, it, false))
+    let incidents: Vec<_> = incidents
+        .filter(|incident| incident.is_open() && selects_incident(&only_new, silence, *incident))
         .collect();
     let mut unsilenced = BTreeSet::new();
-    for issue in &issues {
-        let victims = (only_new.facts.as_ref()).and_then(|facts| facts.victims.get(&issue.spec.resource));
-        unsilenced.extend(victims.into_iter().flatten().filter(|it| {
+    for incident in &incidents {
+        let victims = only_new.victims(incident.subject());
+        unsilenced.extend(victims.iter().filter(|it| {
             scope.contains(&it.namespace)
                 && !selects(&only_new, silence, it)
-                && existing.on_object(it, origin::cause(issue), now).silenced.is_none()
+                && existing.on_object(it, incident.cause(), now).silenced.is_none()
         }));
     }
     SilenceMatches {
-        incidents: (issues.iter().take(MAX_LISTED_MATCHES))
-            .map(|it| it.spec.description.to_string())
+        incidents: (incidents.iter().take(MAX_LISTED_MATCHES))
+            .map(|incident| incident.description().to_string())
             .collect(),
-        incident_count: issues.len(),
+        incident_count: incidents.len(),
         workloads: workloads.iter().take(MAX_LISTED_MATCHES).map(wire::resource).collect(),
         workload_count: workloads.len(),
         unsilenced: (unsilenced.into_iter().take(MAX_LISTED_MATCHES))
@@ -62,11 +62,11 @@ pub fn matches<'a>(
 pub fn add_covers<'a>(
     listed: &mut [Silence],
     all: &Silences,
-    issues: impl Iterator<Item = &'a Issue>,
+    incidents: impl Iterator<Item = AnyIncident<'a>>,
     observed: Option<&Observed>,
     scope: &Scope,
 ) {
-    let open: Vec<_> = issues.filter(|it| is_open(it)).collect();
+    let open: Vec<_> = incidents.filter(|incident| incident.is_open()).collect();
     let workloads = observed.map_or(Vec::new(), |it| visible(&it.census().workloads, scope));
     let nodes = observed.map_or(Vec::new(), |it| visible(&it.census().nodes, scope));
     for silence in listed {
@@ -74,7 +74,10 @@ pub fn add_covers<'a>(
         let cover = SilenceCover {
             workloads: count(&workloads),
             nodes: count(&nodes),
-            incidents: open.iter().filter(|it| all.selects_issue(silence, it, false)).count(),
+            incidents: open
+                .iter()
+                .filter(|incident| selects_incident(all, silence, **incident))
+                .count(),
         };
         silence.covers = Some(cover);
     }
@@ -87,5 +90,12 @@ fn visible(members: &[Member], scope: &Scope) -> Vec<ResourceRef> {
 
 /// Ignores the cause, which a healthy object does not have yet.
 fn selects(all: &Silences, silence: &Silence, object: &ResourceRef) -> bool {
-    names(silence, object, silence.cause.as_deref()) && all.has_labels(silence, object)
+    all.selects(silence, object, silence.cause.as_deref())
+}
+
+fn selects_incident(all: &Silences, silence: &Silence, incident: AnyIncident<'_>) -> bool {
+    match incident.source_issue() {
+        Some(issue) => all.selects_issue(silence, issue, false),
+        None => all.selects(silence, incident.subject(), incident.cause()),
+    }
 }
