@@ -71,7 +71,7 @@ impl Signals {
             Some(all) => all,
             None => self.series.entry(Arc::new(resource.clone())).or_default(),
         };
-        Arc::make_mut(all).entry(signal).or_default().insert(point);
+        Arc::make_mut(all).entry(signal).or_default().insert_compact(point);
     }
 
     /// Adds the points and the sources of `other`.

@@ -4,6 +4,8 @@ use std::ops::{Deref, RangeBounds};
 
 use jiff::Timestamp;
 
+const MIN_GROWTH: usize = 4;
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Point {
     pub time: Timestamp,
@@ -23,6 +25,15 @@ impl Series {
             Ok(position) => self.0[position] = point,
             Err(position) => self.0.insert(position, point),
         }
+    }
+
+    /// Like [`Self::insert`], for a series that is kept. It stays about as long as the window, so
+    /// a vector that doubles would stay half empty.
+    pub(super) fn insert_compact(&mut self, point: Point) {
+        if self.0.len() == self.0.capacity() {
+            self.0.reserve_exact(MIN_GROWTH.max(self.0.len() / 8));
+        }
+        self.insert(point);
     }
 
     pub(super) fn retain(&mut self, keep: impl Fn(&Point) -> bool) {

@@ -50,8 +50,9 @@ pub struct Coverage {
     pub untrusted: BTreeSet<String>,
 }
 
-/// The weighted sum of the values at one time, and the sum of the weights.
-type Totals = BTreeMap<i64, (f64, f64)>;
+/// For each Unix time in order, the weighted sum of its values, and the sum of the weights. The
+/// first read has the whole window of all workloads, for which maps would take twice the memory.
+type Totals = Vec<(i64, (f64, f64))>;
 
 /// Returns the Unix times to query. They are multiples of the step, so a point that is read again
 /// replaces the earlier one.
@@ -94,10 +95,10 @@ impl Mapper {
             .retain(|_, (_, at)| now.duration_since(*at) <= SIGNAL_WINDOW);
         let objects = Objects::new(cluster);
         answers.sort_by_key(|answer| answer.rank);
-        for answer in &answers {
+        for answer in answers {
             for ((resource, signal), totals) in totals(
                 |series, signal| self.trusted(series, objects.of(series, signal)),
-                answer,
+                &answer,
             ) {
                 if self.only_namespace.iter().any(|only| *only != resource.namespace) {
                     continue;
@@ -174,10 +175,16 @@ fn totals(
             let weights = weights.map(|weights| values(weights, answer)).unwrap_or_default();
             let values = values(series, answer);
             for resource in objects_of(series, *signal).into_iter().filter(|_| !values.is_empty()) {
-                let totals = totals.entry((resource, *signal)).or_default();
+                let totals = totals
+                    .entry((resource, *signal))
+                    .or_insert_with(|| Vec::with_capacity(values.len()));
                 for (second, value) in &values {
                     let weight = weights.get(second).copied().unwrap_or(1.0);
-                    let total = totals.entry(*second).or_default();
+                    let position = totals.partition_point(|(known, _)| known < second);
+                    if totals.get(position).is_none_or(|(known, _)| known != second) {
+                        totals.insert(position, (*second, (0.0, 0.0)));
+                    }
+                    let (_, total) = &mut totals[position];
                     *total = match signal {
                         Signal::CpuLimitRatio | Signal::MemoryLimitRatio => (value.max(total.0), 1.0),
                         _ => (total.0 + value * weight, total.1 + weight),
