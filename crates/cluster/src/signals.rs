@@ -16,8 +16,8 @@ use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use kube::{Client, client::Body};
 use opsdeck_diagnosis::{
-    Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states,
-    config_maps_of_maintenance, leaving_logs, link_calls, logs_to_sample, nodes_to_sample,
+    Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Sampling, Signals, add_workload_states,
+    leaving_logs, link_calls, logs_to_sample, nodes_to_sample,
 };
 use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
@@ -205,8 +205,11 @@ impl Sampler {
             Pace::Adaptive => (SERVER_ROUND_SECONDS, MIN_REQUESTS_PER_SECOND),
         };
         self.next_round = Some(Instant::now() + Duration::from_secs(seconds.into()));
-        let mut targets = match rate {
-            0 => Vec::new(),
+        let Sampling {
+            mut targets,
+            config_maps_of_maintenance,
+        } = match rate {
+            0 => Sampling::default(),
             _ => self.targets(cluster, now),
         };
         self.start_metrics(cluster, &targets, now);
@@ -250,14 +253,12 @@ impl Sampler {
         }
         link_calls(&mut self.logs.counts, cluster, now);
         targets.retain(|target| target.is_urgent() || self.logs.counts.has_errors(&target.workload));
-        let mut maps: Vec<_> = targets.into_iter().flat_map(|target| target.config_maps).collect();
-        if rate > 0 {
-            maps.extend(config_maps_of_maintenance(cluster));
-        }
+        let of_targets = targets.into_iter().flat_map(|target| target.config_maps);
+        let maps: Vec<_> = of_targets.chain(config_maps_of_maintenance).collect();
         self.config_hosts.read(client, cluster, &maps, limit / 3).await;
     }
 
-    fn targets(&self, cluster: &Cluster, now: Timestamp) -> Vec<LogTarget> {
+    fn targets(&self, cluster: &Cluster, now: Timestamp) -> Sampling {
         let (counts, problems) = (&self.logs.counts, self.recent_problems.keys());
         // Only the log of its proxy may show that a workload has recovered.
         let proxies = problems.clone().flat_map(|it| counts.proxies_of(it));

@@ -75,7 +75,12 @@ impl Index<'_> {
 
     /// Returns the workloads that call a Service, a host, or a Service of a workload.
     pub(crate) fn callers(&self, called: &ResourceRef) -> BTreeSet<&ResourceRef> {
-        let addresses = self.users(called, Relation::Selects).iter().chain([called]);
+        let services = self
+            .workload(called)
+            .into_iter()
+            .flat_map(|workload| &workload.services);
+        let services: Vec<_> = services.map(|service| ResourceRef::of(*service)).collect();
+        let addresses = services.iter().chain([called]);
         let callers = addresses.flat_map(|address| self.users(address, Relation::Calls));
         callers.filter(|caller| *caller != called).collect()
     }

@@ -143,7 +143,7 @@ pub use crate::{
         recoveries::Recoveries,
         scope::Scope,
         screen::{Problems, Screen},
-        targets::{LogTarget, Priority, config_maps_of_maintenance, leaving_logs, logs_to_sample, workloads_of_pods},
+        targets::{LogTarget, Priority, Sampling, leaving_logs, logs_to_sample, workloads_of_pods},
         wanted_logs::containers_to_explain,
     },
     remedies::{holds::Hold, surroundings::Intervention},

@@ -13,7 +13,7 @@ use opsdeck_diagnosis::{
 use opsdeck_masking::Credentials;
 use std::{
     cell::LazyCell,
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
     ops::Range,
     sync::Arc,
 };
@@ -91,7 +91,7 @@ impl LogSampler {
         let sampled = targets
             .iter()
             .flat_map(|target| target.containers.iter().chain(&target.further));
-        let sampled: BTreeSet<&ContainerRef> = sampled.map(|(container, _)| container).collect();
+        let sampled: HashSet<&ContainerRef> = sampled.map(|(container, _)| container).collect();
         self.containers.retain(|container, _| sampled.contains(container));
         (self.refused).retain(|namespace| targets.iter().any(|target| target.workload.namespace == *namespace));
     }
@@ -185,8 +185,11 @@ impl LogSampler {
             return;
         };
         let (rules, lines, mut trial) = (&self.rules, TimedLog::new(&text), LogCounts::default());
-        trial.add_timed(workload, container, covered.clone(), &lines, rules, str::to_owned);
-        let is_new_start = query.read.started == Some(covered.start) && self.counts.lacks_wording_of(&trial, workload);
+        let is_start = query.read.started == Some(covered.start);
+        if is_start || !lines.has_only_successes() || rules.apply_to(workload) {
+            trial.add_timed(workload, container, covered.clone(), &lines, rules, str::to_owned);
+        }
+        let is_new_start = is_start && self.counts.lacks_wording_of(&trial, workload);
         if !trial.has_errors(workload) && !trial.has_migration(workload) && !is_new_start {
             (self.counts).add_timed(workload, container, covered, &lines, rules, |_| String::new());
         } else if let Some(progress) = self.containers.get_mut(container) {

@@ -136,7 +136,7 @@ async fn only_new_revision_makes_a_suspect() {
         metadata["labels"]["pod-template-hash"] = hash.into();
         metadata["ownerReferences"][0]["name"] = format!("web0-{hash}").into();
         lab.cluster.add("Pod", vec![pod]).unwrap();
-        let targets = opsdeck_diagnosis::logs_to_sample(&lab.cluster, &[].into(), [].into(), &[].into(), at(1));
+        let targets = opsdeck_diagnosis::logs_to_sample(&lab.cluster, &[].into(), [].into(), &[].into(), at(1)).targets;
         assert_eq!(targets[0].is_urgent(), is_urgent);
     }
 }

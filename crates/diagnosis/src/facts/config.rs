@@ -39,7 +39,7 @@ impl UsedConfig {
         };
         let first_pod = workload.pods.iter().filter_map(|pod| created(&pod.metadata)).min();
         for (kind, object_name) in references {
-            let resource = ResourceRef::new(kind, &workload.resource.namespace, object_name);
+            let resource = || ResourceRef::new(kind, &workload.resource.namespace, object_name);
             let mut objects = index.configs(kind, &workload.resource.namespace).iter().copied();
             let object = objects.rfind(|object| name(object) == object_name);
             match object.and_then(|object| Some((object, last_write(object)?))) {
@@ -48,11 +48,11 @@ impl UsedConfig {
                     used.changes.push(Change {
                         time: Some(time),
                         manager: manager.map(Into::into),
-                        ..Change::new(resource, DATA)
+                        ..Change::new(resource(), DATA)
                     });
                 }
                 Some(_) => {}
-                None => used.unknown.push(resource),
+                None => used.unknown.push(resource()),
             }
         }
         used

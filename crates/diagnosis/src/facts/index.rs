@@ -82,6 +82,18 @@ impl<'a> Index<'a> {
             );
             (key, event)
         });
+        let old_revisions = cluster.old_replica_sets.chunk_by(|a, b| a.workload == b.workload);
+        Self {
+            events: Groups::new(events).sort_by_key(|event| Reverse(event_time(event))),
+            replica_sets: by_workload(cluster.replica_sets.iter()),
+            old_revisions: Groups::new(old_revisions.map(|same| (same[0].workload.key(), same))),
+            ..Self::without_history(cluster, now)
+        }
+    }
+
+    /// Returns an index that finds no Events and no revisions of Deployments. Each round of logs
+    /// needs only the workloads and their calls, and a large cluster has thousands of both.
+    pub(crate) fn without_history(cluster: &'a Cluster, now: Timestamp) -> Self {
         let mut workloads = workloads(cluster);
         let services = select_workloads(cluster, &mut workloads);
         let mut namespaces: HashMap<String, Vec<usize>> = HashMap::new();
@@ -93,7 +105,6 @@ impl<'a> Index<'a> {
                 .or_default()
                 .push(position);
         }
-        let old_revisions = cluster.old_replica_sets.chunk_by(|a, b| a.workload == b.workload);
         Self {
             cluster,
             now,
@@ -101,7 +112,7 @@ impl<'a> Index<'a> {
             namespaces,
             positions,
             services,
-            events: Groups::new(events).sort_by_key(|event| Reverse(event_time(event))),
+            events: Groups::new(std::iter::empty()),
             nodes: cluster
                 .nodes
                 .iter()
@@ -112,9 +123,9 @@ impl<'a> Index<'a> {
                 .iter()
                 .map(|deployment| (namespaced_name(&deployment.metadata), &**deployment))
                 .collect(),
-            replica_sets: by_workload(cluster.replica_sets.iter()),
+            replica_sets: Groups::new(std::iter::empty()),
             controller_revisions: by_workload(cluster.controller_revisions.iter()),
-            old_revisions: Groups::new(old_revisions.map(|same| (same[0].workload.key(), same))),
+            old_revisions: Groups::new(std::iter::empty()),
             jobs: by_workload(cluster.jobs.iter()),
             terminating_namespaces: cluster
                 .namespaces

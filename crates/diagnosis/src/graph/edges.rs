@@ -47,14 +47,20 @@ pub(crate) fn is_pool_label(key: &str) -> bool {
             .any(|(label, kind)| *label == key && matches!(kind, Infrastructure::NodePool))
 }
 
-/// Returns all objects that can have a relation, with their edges.
+/// Returns the objects that have a relation, with their edges.
 pub(super) fn all(index: &Index<'_>, relation: Relation) -> Vec<(ResourceRef, Vec<Edge>)> {
     let cluster = index.cluster;
     let objects: Vec<_> = match relation {
         Relation::RoutesTo => return routes(index, None).collect(),
         Relation::Selects => cluster.services.iter().map(|it| ResourceRef::of(&**it)).collect(),
         Relation::BelongsTo => cluster.nodes.iter().map(|it| ResourceRef::of(&**it)).collect(),
-        _ => index.workloads.iter().map(|it| it.resource.clone()).collect(),
+        _ => {
+            let all = (index.workloads.iter()).map(|workload| (workload, of_workload(index, workload, relation)));
+            let related = all.filter(|(_, edges)| !edges.is_empty());
+            return related
+                .map(|(workload, edges)| (workload.resource.clone(), distinct(edges)))
+                .collect();
+        }
     };
     let with_edges = |object| {
         let edges = of(index, &object, relation);
@@ -82,7 +88,10 @@ pub(super) fn of(index: &Index<'_>, object: &ResourceRef, relation: Relation) ->
             .map(|(_, edges)| edges),
         _ => None,
     };
-    let mut edges = edges.unwrap_or_default();
+    distinct(edges.unwrap_or_default())
+}
+
+fn distinct(mut edges: Vec<Edge>) -> Vec<Edge> {
     edges.sort_by(|a, b| a.to.cmp(&b.to));
     edges.dedup_by(|a, b| a.to == b.to);
     edges

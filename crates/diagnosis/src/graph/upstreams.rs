@@ -33,7 +33,7 @@ pub fn link_calls(counts: &mut LogCounts, cluster: &Cluster, now: Timestamp) {
     if !counts.has_unlinked_calls() {
         return;
     }
-    let index = Index::new(cluster, now);
+    let index = Index::without_history(cluster, now);
     let owners = LazyCell::new(|| owners_of_addresses(&index));
     counts.link(|caller, upstream| {
         let caller = index.workload(caller)?;

@@ -102,7 +102,11 @@ fn add_value(kept: &mut String, name: &str, value: &str, depth: usize) {
 
 fn add_word(kept: &mut String, text: &str) {
     let text = text.trim_end_matches(is_separator);
-    kept.extend(text.chars().map(|c| if is_separator(c) { '_' } else { c }));
+    for part in text.split(is_separator) {
+        kept.push_str(part);
+        kept.push('_');
+    }
+    kept.pop();
     kept.push(' ');
 }
 
@@ -117,7 +121,7 @@ fn is_of_client(name: &str) -> bool {
         let searcher = builder.ascii_case_insensitive(true).build(TEXTS.client_fields.iter());
         searcher.expect("the vocabulary has a few short names")
     });
-    name.eq_ignore_ascii_case("ua") || FIELDS.is_match(name)
+    !name.is_empty() && (name.eq_ignore_ascii_case("ua") || FIELDS.is_match(name))
 }
 
 fn is_path(text: &str) -> bool {

@@ -114,6 +114,10 @@ impl Request {
         }
     }
 
+    pub(crate) fn has_succeeded(self) -> bool {
+        self.status.is_some_and(|status| status < 400)
+    }
+
     pub(crate) fn has_failed(self) -> bool {
         self.status.is_some_and(|status| status >= CLIENT_CLOSED)
     }

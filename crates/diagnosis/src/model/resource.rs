@@ -117,7 +117,7 @@ impl Infrastructure {
 }
 
 /// Reference to a container of a pod.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Deserialize, Serialize)]
 pub struct ContainerRef {
     pub namespace: String,
     pub pod: String,

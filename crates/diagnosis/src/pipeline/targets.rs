@@ -58,7 +58,16 @@ impl LogTarget {
     }
 }
 
-/// Returns all workloads with ready pods by priority, which their callers and callees share.
+/// The objects to read in one round.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Sampling {
+    /// All workloads with ready pods by priority, which their callers and callees share.
+    pub targets: Vec<LogTarget>,
+    /// The ConfigMaps of the stopped workloads and the running Jobs that share a namespace. Their
+    /// addresses tell whether a Job works on the data of a stopped workload.
+    pub config_maps_of_maintenance: Vec<ResourceRef>,
+}
+
 /// `proxies` are those of [`crate::LogCounts::shared_proxies`].
 pub fn logs_to_sample(
     cluster: &Cluster,
@@ -66,8 +75,8 @@ pub fn logs_to_sample(
     mut suspects: BTreeSet<ResourceRef>,
     proxies: &BTreeSet<ResourceRef>,
     now: Timestamp,
-) -> Vec<LogTarget> {
-    let index = Index::new(cluster, now);
+) -> Sampling {
+    let index = Index::without_history(cluster, now);
     let serving = || (index.workloads.iter()).filter(|workload| !workload.is_batch() && workload.ready > 0);
     let mut watched = BTreeSet::from_iter(proxies);
     for workload in serving() {
@@ -108,7 +117,10 @@ pub fn logs_to_sample(
     });
     let mut targets: Vec<_> = targets.filter(|target| !target.containers.is_empty()).collect();
     targets.sort_by_key(|target| (target.priority, !suspects.contains(&target.workload)));
-    targets
+    Sampling {
+        targets,
+        config_maps_of_maintenance: config_maps_of_maintenance(&index.workloads),
+    }
 }
 
 /// A further replica is no change, so only the first pod of the newest revision counts.
@@ -120,17 +132,15 @@ fn last_change<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Timesta
     rollout.into_iter().chain(last_config_change(index, workload)).max()
 }
 
-/// Returns the ConfigMaps of the stopped workloads and the running Jobs that share a namespace.
-/// Their addresses tell whether a Job works on the data of a stopped workload.
-pub fn config_maps_of_maintenance(cluster: &Cluster) -> Vec<ResourceRef> {
-    let all = workloads(cluster);
+fn config_maps_of_maintenance(all: &[Workload<'_>]) -> Vec<ResourceRef> {
     let runs = |workload: &Workload<'_>| workload.pods.iter().any(|pod| is_active(pod));
     let jobs = all.iter().filter(|it| it.is_batch() && runs(it));
-    let stopped = all.iter().filter(|it| !it.is_batch() && !runs(it));
     let with_jobs: BTreeSet<_> = jobs.clone().map(|it| &it.resource.namespace).collect();
+    let stopped = (all.iter()).filter(|it| with_jobs.contains(&it.resource.namespace) && !it.is_batch() && !runs(it));
     let with_stopped: BTreeSet<_> = stopped.clone().map(|it| &it.resource.namespace).collect();
-    let shared = &with_jobs & &with_stopped;
-    let related = jobs.chain(stopped).filter(|it| shared.contains(&it.resource.namespace));
+    let related = jobs
+        .chain(stopped)
+        .filter(|it| with_stopped.contains(&it.resource.namespace));
     related.flat_map(|it| config_maps(it)).collect()
 }
 

@@ -104,7 +104,7 @@ impl ContainerCounts {
                 let (time, text, request) = (line.time, line.text, line.request());
                 let is_first = position == 0;
                 // Most lines of a busy log are such requests, and the search for an error is slow.
-                let has_succeeded = request.status.is_some_and(|status| status < 400);
+                let has_succeeded = request.has_succeeded();
                 let problem = if is_first && !has_succeeded {
                     problem(&record)
                 } else {

@@ -28,6 +28,12 @@ impl<'a> TimedLog<'a> {
         });
         Self(lines.collect())
     }
+
+    /// Returns whether each line is a request that has succeeded. Only a team's rule can find an
+    /// error in such a log.
+    pub fn has_only_successes(&self) -> bool {
+        self.0.iter().all(|line| line.request().has_succeeded())
+    }
 }
 
 impl TimedLine<'_> {

@@ -47,7 +47,8 @@ fn problem_adds_further_pods_of_callees() {
             [].into(),
             &[].into(),
             ago(0),
-        );
+        )
+        .targets;
         let further = targets.iter().flat_map(|target| &target.further);
         assert_eq!(Vec::from_iter(further.map(|(it, _)| it.pod.as_str())), expected);
     }

@@ -36,7 +36,7 @@ fn overlapping_reads_count_once() {
 
 #[test]
 fn changed_workloads_are_sampled_first() {
-    let targets = logs_to_sample(&rolled_out("orders").0, &[].into(), [].into(), &[].into(), ago(0));
+    let targets = logs_to_sample(&rolled_out("orders").0, &[].into(), [].into(), &[].into(), ago(0)).targets;
     let mut urgent: Vec<_> = targets
         .iter()
         .map(|t| (t.workload.name.as_str(), t.is_urgent()))
@@ -54,6 +54,7 @@ fn callers_of_problems_precede_suspects() {
         [].into(),
         &[].into(),
         ago(0),
-    );
+    )
+    .targets;
     assert_eq!(targets[3].workload, workload("mail"));
 }

@@ -1,6 +1,6 @@
 //! Other work on the same data speaks against new pods.
 
-use opsdeck_diagnosis::{ResourceRef, config_maps_of_maintenance};
+use opsdeck_diagnosis::{Cluster, ResourceRef, logs_to_sample};
 use serde_json::{Value, json};
 
 use super::{assert_held, assert_proposes, database, job_on, released_beside, stopped, stopped_cluster};
@@ -124,4 +124,8 @@ fn only_its_mounts_make_job_harmless() {
         assert_held(&beside(name, false), &format!("Job shop/{name} is at work"));
         assert_proposes(&beside(name, true), name);
     }
+}
+
+fn config_maps_of_maintenance(cluster: &Cluster) -> Vec<ResourceRef> {
+    logs_to_sample(cluster, &[].into(), [].into(), &[].into(), jiff::Timestamp::UNIX_EPOCH).config_maps_of_maintenance
 }
