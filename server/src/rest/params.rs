@@ -268,7 +268,9 @@ mod tests {
                 "{warnings:?}"
             );
         }
-        assert_eq!(warnings(&"%zz&".repeat(1000)).len(), MAX_MALFORMED_WARNINGS);
+        assert_eq!(warnings(&"%zz&".repeat(1000)).len(), 1);
+        let distinct: Vec<_> = (0..1000).map(|number| format!("%zz{number}")).collect();
+        assert_eq!(warnings(&distinct.join("&")).len(), MAX_MALFORMED_WARNINGS);
     }
 
     #[test]
