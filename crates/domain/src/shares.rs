@@ -1,9 +1,9 @@
 //! The share of one namespace in an incident that its people cannot see.
 //!
 //! A [`TeamShare`] is derived, and never stored. Most are built from the members of that namespace
-//! alone, so nothing has to be removed from them. Only a displaced incident belongs to the team as a
-//! whole, and is redacted like an incident of its namespace. [`AnyIncident`] reads a share or a
-//! stored incident, so that lists, reports, the history and post-mortems have one code for both.
+//! alone, so nothing has to be removed from them. Only a displaced incident belongs to the team as
+//! a whole, and is redacted like an incident of its namespace. [`AnyIncident`] reads a share or a
+//! stored incident, so that lists, reports, the history and post-mortems treat both alike.
 
 mod any_incident;
 mod from_members;

@@ -152,7 +152,7 @@ impl Sort {
         }
     }
 
-    /// Returns the keys by which the rows of two tables are compared, before their [`super::RowKey`].
+    /// Returns the keys that order the rows of two tables, before their [`super::RowKey`].
     pub(super) fn keys_of<K: 'static>(&self, row: &Row<K>, source: &SortSource<'_, K>) -> SortKeys {
         match self {
             Self::Newest => SortKeys::default(),
