@@ -315,6 +315,7 @@ replays! {
     failed_revision_is_skipped_after_restart,
     failed_value_is_learned_from_manual_revert,
     failed_value_names_its_earlier_incident,
+    failed_write_resolves_no_stored_alert,
     failing_requests_in_logs_open_incident,
     failing_requests_in_metrics_open_incident,
     first_client_becoming_unready_pages_once,

@@ -8,7 +8,7 @@ use opsdeck_domain::notifications::{
     record::{DeliveryRecord, alert::AlertKey},
     routing::{ends_all_alerts, route::Route},
 };
-use opsdeck_resources::Kind;
+use opsdeck_resources::{Issue, Kind};
 use opsdeck_store::catalog::Snapshot;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -45,7 +45,7 @@ impl Term<'_> {
         if !self.settings.has_all_incidents || !self.context.is_current(&[Kind::Issue]) {
             return;
         }
-        let mut held = BTreeSet::new();
+        let mut held = self.keys_of_unwritten_records(snapshot);
         let sent = self.pagers.holders.sent();
         let sent: Vec<_> = sent.map(|(id, key)| (id.clone(), key.clone())).collect();
         for (channel, key) in sent {
@@ -77,6 +77,17 @@ impl Term<'_> {
                 }
             }
         }
+    }
+
+    /// The holders know a decision to end an alert even if its write fails. The Issue then still has
+    /// the alert, so a relapse would count on one that is resolved, and not page.
+    fn keys_of_unwritten_records(&self, snapshot: &Snapshot) -> BTreeSet<String> {
+        let stored =
+            (self.memories.keys()).filter(|(namespace, name)| snapshot.get::<Issue>(namespace, name).is_some());
+        let issues = stored.filter_map(|key| self.issue(key, snapshot));
+        let pagers = issues.flat_map(|issue| DeliveryRecord::of(&issue).pagers.into_values());
+        let alerts = pagers.flat_map(|pager| [pager.alert, pager.further]).flatten();
+        alerts.map(|alert| alert.key.id()).collect()
     }
 
     pub(super) fn note_answer(&mut self, channel: &str, key: &AlertKey, is_resolved: bool, verdict: &Verdict) {
