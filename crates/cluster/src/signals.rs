@@ -9,7 +9,7 @@ mod schedule;
 #[cfg(test)]
 mod tests;
 
-use self::{config_hosts::ConfigHosts, kubelet::Counters, logs::LogSampler, readings::Reading};
+use self::{config_hosts::ConfigHosts, kubelet::Counters, logs::LogSampler, readings::Reading, schedule::Read};
 use crate::ObjectWatches;
 use http::Request;
 use http_body_util::BodyExt as _;
@@ -37,6 +37,8 @@ const MIN_REQUESTS_PER_SECOND: u16 = 4;
 const MAX_REQUESTS_PER_SECOND: usize = 50;
 /// A cluster is large if its logs need more rounds than this at the set or lowest rate.
 const MAX_FULL_ROUNDS: usize = 3;
+/// A round takes at most one in so many requests of the next, to follow up on its short reads.
+const REQUESTS_PER_FOLLOW_UP: usize = 8;
 /// The first round in the terminal has no limit of requests, because it can be the only one.
 const FIRST_ROUND_WORKLOADS: usize = 200;
 /// Time for the logs of a round. ConfigMaps get another third of it.
@@ -72,6 +74,8 @@ pub struct Sampler {
     counters: Counters,
     /// None before the first round.
     next_round: Option<Instant>,
+    /// The requests of the next round that the last one has already sent.
+    advanced_requests: usize,
     pass_seconds: Option<u32>,
     next_metrics: Instant,
     /// The objects of the last findings, with the starts of their problems.
@@ -99,6 +103,7 @@ impl Sampler {
             metrics: JoinSet::new(),
             counters: Counters::new(),
             next_round: None,
+            advanced_requests: 0,
             pass_seconds: None,
             next_metrics: Instant::now(),
             problems: BTreeMap::new(),
@@ -243,14 +248,22 @@ impl Sampler {
         let reads = schedule::next_reads(
             &targets,
             |container| self.logs.history(container),
-            budget,
+            budget.saturating_sub(self.advanced_requests),
             is_large,
             now,
         );
-        let cut = self.logs.read(client, cluster, reads, deadline, now).await;
+        let cut = self.logs.read(client, cluster, reads.clone(), deadline, now).await;
         if reads_all {
             self.logs.read(client, cluster, cut, deadline, now).await;
         }
+        // Waiting for the next round would delay the incident by the time between two rounds.
+        let full = schedule::follow_ups(
+            reads,
+            |container| self.logs.history(container),
+            budget / REQUESTS_PER_FOLLOW_UP,
+        );
+        self.advanced_requests = full.iter().map(Read::requests).sum();
+        self.logs.read(client, cluster, full, Instant::now() + limit, now).await;
         link_calls(&mut self.logs.counts, cluster, now);
         targets.retain(|target| target.is_urgent() || self.logs.counts.has_errors(&target.workload));
         let of_targets = targets.into_iter().flat_map(|target| target.config_maps);

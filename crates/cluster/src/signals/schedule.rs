@@ -36,7 +36,7 @@ pub(super) struct Read<'a> {
 
 impl Read<'_> {
     /// The first full read also requests the pod, for its credentials.
-    fn requests(&self) -> usize {
+    pub(super) fn requests(&self) -> usize {
         1 + usize::from(!self.is_short && !self.history.has_credentials)
     }
 }
@@ -109,6 +109,26 @@ pub(super) fn next_reads(
     for read in reads.iter_mut().filter(lacks_start).take(budget.min(MAX_STARTS)) {
         read.with_start = true;
     }
+    reads
+}
+
+/// Returns the full reads for the short ones that have just found errors, most urgent first.
+pub(super) fn follow_ups(
+    done: Vec<Read<'_>>,
+    history: impl Fn(&ContainerRef) -> History,
+    budget: usize,
+) -> Vec<Read<'_>> {
+    let short = done.into_iter().filter(|read| read.is_short);
+    let full = short.map(|read| Read {
+        is_short: false,
+        with_start: false,
+        history: history(read.container),
+        ..read
+    });
+    let mut waiting: Vec<_> = full.filter(|read| read.history.needs_full_read).map(Some).collect();
+    waiting.sort_by_key(|read| read.map(|read| read.priority));
+    let mut reads = Vec::new();
+    take(waiting.iter_mut().collect(), budget, &mut reads);
     reads
 }
 

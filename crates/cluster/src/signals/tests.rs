@@ -219,6 +219,19 @@ async fn server_reads_all_within_its_rate() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn errors_of_a_short_read_are_counted_in_the_same_round() {
+    let mut lab = Lab::new(200, SERVER, with_logs);
+    let counts = lab.sample().await.log_counts;
+    assert_eq!(lab.requests("tailLines=200&").len(), 40);
+    assert_eq!(counts.workloads().filter(|it| counts.has_errors(it)).count(), 2);
+    for round in 2..10 {
+        advance(Duration::from_secs(10)).await;
+        lab.sample().await;
+        assert!(lab.requests("/pods/").len() <= round * 40 + 5);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn rate_of_zero_reads_no_logs() {
     let mut lab = Lab::new(1, Pace::Server { requests_per_second: 0 }, with_logs);
     assert_eq!(value(&lab.sample().await, &web(), Signal::ReadyReplicas), Some(1.0));

@@ -81,9 +81,9 @@ async fn failures_among_10_000_pods_are_noticed() {
 
 #[tokio::test(start_paused = true)]
 async fn stored_incident_is_read_first() {
-    let broken = [ResourceRef::new("Deployment", "team-5", "web140")];
+    let broken = [ResourceRef::new("Deployment", "team-45", "web1260")];
     for (stored, is_noticed) in [(&broken[..], true), (&[], false)] {
-        let mut lab = old_cluster(141, 141, SERVER);
+        let mut lab = old_cluster(1261, 1261, SERVER);
         advance(Duration::from_secs(200)).await;
         lab.sampler.resume(stored.iter());
         let findings = diagnose(&lab.sample().await, at(200)).findings;
