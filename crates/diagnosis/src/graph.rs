@@ -104,7 +104,7 @@ pub fn callers(cluster: &Cluster, called: &BTreeSet<ResourceRef>, now: Timestamp
 
 /// Returns the Services and the direct callers of the changed objects.
 pub fn dependents(cluster: &Cluster, changed: &BTreeSet<ResourceRef>, now: Timestamp) -> BTreeSet<ResourceRef> {
-    let index = Index::new(cluster, now);
+    let index = Index::without_history(cluster, now);
     let services = changed.iter().flat_map(|object| index.users(object, Relation::Selects));
     let callers = changed.iter().flat_map(|object| index.callers(object));
     services.chain(callers).cloned().collect()

@@ -153,7 +153,7 @@ pub use crate::{
         health::{Census, Concern, Member, census},
         inspection::{Inspection, inspect},
         node::{NodeState, node_state},
-        profile::{Profile, profile},
+        profile::{Profile, profile, workload_images},
         reach::{NewError, Reach, Reaches, Runner},
         situation::{EventSummary, PodState, Situation},
         standing::{Standing, Standings},

@@ -260,6 +260,14 @@ impl Cluster {
         events.filter(|event| !super::event::is_foreign(event))
     }
 
+    /// Returns the objects of one namespace, and those without a namespace.
+    pub(crate) fn namespace_part(&self, wanted: &str) -> Self {
+        let mut part = self.objects_in(&BTreeSet::from(["", wanted]));
+        part.services = ObjectList::default();
+        part.services.extend(self.services.shared_in(wanted).cloned());
+        part
+    }
+
     /// Returns the autoscalers that have a workload as their target.
     pub(crate) fn autoscalers_of(&self, workload: &ResourceRef) -> impl Iterator<Item = &HorizontalPodAutoscaler> {
         self.autoscalers.in_namespace(&workload.namespace).filter(|autoscaler| {

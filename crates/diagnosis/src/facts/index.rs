@@ -91,6 +91,15 @@ impl<'a> Index<'a> {
         }
     }
 
+    /// Returns an index that finds only the objects of `part`. One of a whole large cluster would
+    /// take most of the time of a page about a single workload.
+    pub(crate) fn of_part(cluster: &'a Cluster, part: &'a Cluster, now: Timestamp) -> Self {
+        Self {
+            cluster,
+            ..Self::new(part, now)
+        }
+    }
+
     /// Returns an index that finds no Events and no revisions of Deployments. Each round of logs
     /// needs only the workloads and their calls, and a large cluster has thousands of both.
     pub(crate) fn without_history(cluster: &'a Cluster, now: Timestamp) -> Self {

@@ -15,7 +15,8 @@ use crate::{
 /// Returns the other workloads of the namespace whose commands, variables or ConfigMaps name a
 /// Service of a workload. `maps` has the whole ConfigMaps of that namespace.
 pub fn mentions(cluster: &Cluster, resource: &ResourceRef, maps: &[Value], now: Timestamp) -> Vec<ResourceRef> {
-    let index = Index::new(cluster, now);
+    let part = cluster.objects_in(&BTreeSet::from([resource.namespace.as_str()]));
+    let index = Index::of_part(cluster, &part, now);
     let Some(workload) = index.workload(resource) else {
         return Vec::new();
     };

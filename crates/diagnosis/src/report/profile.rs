@@ -10,7 +10,7 @@ use super::{
     workload::{WorkloadVersion, versions},
 };
 use crate::{
-    facts::{Cluster, Index, config::config_maps},
+    facts::{Cluster, Index, Workload, config::config_maps},
     model::{Infrastructure, ResourceRef},
 };
 
@@ -32,20 +32,37 @@ pub struct Profile {
 
 /// Returns None if the object is no workload of the cluster.
 pub fn profile(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Option<Profile> {
-    let index = Index::new(cluster, now);
+    let part = cluster.namespace_part(&resource.namespace);
+    let index = Index::of_part(cluster, &part, now);
     let workload = index.workload(resource)?;
     let services = workload.services.iter().map(|service| ResourceRef::of(*service));
     let autoscalers = cluster.autoscalers_of(resource).map(ResourceRef::of);
+    // Calls cross namespaces.
+    let whole = Index::without_history(cluster, now);
     Some(Profile {
         situation: situation::of(&index, resource, &[]),
         pod_count: workload.pods.len(),
-        images: workload.containers().filter_map(|it| it.image.clone()).collect(),
+        images: images(workload),
         version: versions(&index, workload).into_iter().next(),
         parts: services.chain(config_maps(workload)).chain(autoscalers).collect(),
-        callees: index.callees(workload),
-        hosts: hosts(&index, resource),
-        callers: index.callers(resource).into_iter().cloned().collect(),
+        callees: whole.callees(whole.workload(resource)?),
+        hosts: hosts(&whole, resource),
+        callers: whole.callers(resource).into_iter().cloned().collect(),
     })
+}
+
+/// Returns the images of [`profile`], without the search for calls.
+pub fn workload_images(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Vec<String> {
+    let part = cluster.namespace_part(&resource.namespace);
+    let index = Index::of_part(cluster, &part, now);
+    index.workload(resource).map(images).unwrap_or_default()
+}
+
+fn images(workload: &Workload<'_>) -> Vec<String> {
+    workload
+        .containers()
+        .filter_map(|container| container.image.clone())
+        .collect()
 }
 
 /// Leaves out the targets of ExternalName Services, which can belong to another namespace.

@@ -54,7 +54,8 @@ pub struct WorkloadVersion {
 
 /// Returns the failing pods first, then those that have restarted, and the newest of each group.
 pub fn workload_pods(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Vec<WorkloadPod> {
-    let index = Index::new(cluster, now);
+    let part = cluster.namespace_part(&resource.namespace);
+    let index = Index::of_part(cluster, &part, now);
     let Some(workload) = index.workload(resource) else {
         return Vec::new();
     };
@@ -102,7 +103,8 @@ fn container_names(workload: &Workload<'_>, pod: &Pod) -> Vec<String> {
 
 /// Returns the objects in the namespace of a workload that it uses, or that act on it.
 pub fn used_objects(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> BTreeSet<ResourceRef> {
-    let index = Index::new(cluster, now);
+    let part = cluster.namespace_part(&resource.namespace);
+    let index = Index::of_part(cluster, &part, now);
     let used = index.workload(resource).map(|workload| used_by(cluster, workload));
     used.unwrap_or_default()
 }
@@ -125,7 +127,8 @@ fn used_by(cluster: &Cluster, workload: &Workload<'_>) -> BTreeSet<ResourceRef> 
 /// Returns the events of a workload, of its present and deleted pods and of what it uses, and the
 /// warnings about its nodes. The newest comes first.
 pub fn workload_events(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Vec<(ResourceRef, EventSummary)> {
-    let index = Index::new(cluster, now);
+    let part = cluster.namespace_part(&resource.namespace);
+    let index = Index::of_part(cluster, &part, now);
     let Some(workload) = index.workload(resource) else {
         return Vec::new();
     };
@@ -158,10 +161,14 @@ pub fn workload_events(cluster: &Cluster, resource: &ResourceRef, now: Timestamp
         }
     }
     let nodes: BTreeSet<&str> = workload.pods.iter().filter_map(|pod| node_name(pod)).collect();
-    for node in nodes {
-        let node = ResourceRef::new("Node", "", node);
-        let warnings = index.events_of(&node).iter().filter(|event| is_warning(event));
-        events.extend(warnings.map(|event| (node.clone(), *event)));
+    for event in cluster.trusted_events().filter(|event| is_warning(event)) {
+        let about = &event.involved_object;
+        if about.kind.as_deref() == Some("Node")
+            && about.namespace.as_deref().is_none_or(str::is_empty)
+            && let Some(node) = about.name.as_deref().filter(|node| nodes.contains(node))
+        {
+            events.push((ResourceRef::new("Node", "", node), event));
+        }
     }
     events.sort_by_key(|(_, event)| Reverse(event_time(event)));
     let summaries = events.into_iter().map(|(object, event)| (object, event_summary(event)));
@@ -180,7 +187,8 @@ fn is_named_after(pod: &str, owner: &str) -> bool {
 
 /// Returns the versions of the pod template that the cluster still has, newest first.
 pub fn workload_versions(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Vec<WorkloadVersion> {
-    let index = Index::new(cluster, now);
+    let part = cluster.namespace_part(&resource.namespace);
+    let index = Index::of_part(cluster, &part, now);
     let versions = index.workload(resource).map(|workload| versions(&index, workload));
     versions.unwrap_or_default()
 }

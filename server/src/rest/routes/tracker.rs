@@ -18,7 +18,7 @@ use opsdeck_controllers::tracker::{
     opening::{self, OpenError, Opened, Requester},
     topic::{Found, Topic, Wording},
 };
-use opsdeck_diagnosis::profile;
+use opsdeck_diagnosis::workload_images;
 use opsdeck_domain::{
     access::audit::AuditAction,
     incidents::record::correction,
@@ -205,7 +205,7 @@ async fn write_draft<K: Subject>(
     let observed = request.app.observed();
     let images = tokio::task::spawn_blocking(move || {
         let observed = observed?;
-        Some(profile(&observed.cluster, &workload, observed.time)?.images)
+        Some(workload_images(&observed.cluster, &workload, observed.time))
     });
     let images = images.await.map_err(Error::internal)?.unwrap_or_default();
     let (cluster, url) = (
