@@ -10,6 +10,7 @@ mod incidents;
 mod index;
 mod order;
 pub mod project;
+mod read_ahead;
 mod restriction;
 mod room;
 mod row;

@@ -3,6 +3,7 @@
 //! Slots are numbers that grow in list order, newest first. A bitmap of slots is therefore a sorted
 //! list of rows, intersections keep the order, and totals are bit counts.
 
+use super::read_ahead::read_ahead;
 use super::row::{Row, RowKey};
 use roaring::RoaringBitmap;
 use std::sync::Arc;
@@ -67,12 +68,12 @@ impl<K: Clone> Order<K> {
     }
 
     pub(super) fn rows<'a>(&'a self, slots: impl Iterator<Item = u32> + 'a) -> impl Iterator<Item = &'a Arc<Row<K>>> {
-        slots.filter_map(|slot| self.get(slot))
+        read_ahead(slots.filter_map(|slot| self.get(slot)))
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Row<K>>> {
         // A walk is faster than a search for each row, unless few rows are visible.
-        let all = (!self.is_restricted).then(|| self.rows.values());
+        let all = (!self.is_restricted).then(|| read_ahead(self.rows.values()));
         let visible = self.is_restricted.then(|| self.rows(self.slots.iter()));
         all.into_iter().flatten().chain(visible.into_iter().flatten())
     }

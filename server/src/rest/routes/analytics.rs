@@ -16,12 +16,12 @@ use opsdeck_domain::{
     shares::AnyIncident,
     views::analytics::{
         self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, Period,
-        ReviewObjects, Scope, SummaryObjects,
+        ReportedIncident, ReviewObjects, Scope, SummaryObjects,
     },
 };
 use opsdeck_resources::{
-    AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Kind, PostMortem, Runbook,
-    ServiceLevelObjective,
+    AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Kind, PostMortem, RemediationPlan,
+    Runbook, ServiceLevelObjective,
 };
 use opsdeck_store::catalog::{IncidentRow, Indexed, Mark, Snapshot};
 
@@ -254,18 +254,18 @@ pub(crate) async fn get_compliance(request: ApiRequest) -> Result<Response, Erro
             let period = Period::of(&scope, DEFAULT_COMPLIANCE_DAYS, request.now);
             let until = |snapshot: &Snapshot| {
                 let changes = [
-                    period.next_incident_change(snapshot.reported_incidents(), &scope),
-                    period.next_plan_change(snapshot.reported_plans(), &scope),
-                    period.next_change(snapshot.objects::<ApprovalRequest>(), &scope),
+                    period.next_incident_change(incidents_since(snapshot, &period), &scope),
+                    period.next_change(objects_since::<RemediationPlan>(snapshot, &period), &scope),
+                    period.next_change(objects_since::<ApprovalRequest>(snapshot, &period), &scope),
                     period.next_change(snapshot.objects::<AuditEvent>(), &scope),
                 ];
                 changes.into_iter().flatten().min()
             };
             request.conditional_until(&KINDS, until, |snapshot| {
                 let objects = ComplianceObjects {
-                    issues: snapshot.reported_incidents(),
+                    issues: incidents_since(snapshot, &period),
                     plans: snapshot.reported_plans(),
-                    approvals: snapshot.objects::<ApprovalRequest>(),
+                    approvals: objects_since::<ApprovalRequest>(snapshot, &period),
                     events: snapshot.objects::<AuditEvent>(),
                     slas: snapshot.objects::<IncidentSLA>(),
                 };
@@ -284,8 +284,9 @@ pub(crate) async fn get_capacity(request: ApiRequest) -> Result<Response, Error>
             let scope = scope(request);
             let period = Period::until_now(&scope, DEFAULT_CAPACITY_DAYS, request.now);
             // A resource may be in another namespace than its incident.
-            let until =
-                |snapshot: &Snapshot| period.next_incident_change(snapshot.reported_incidents(), &Scope::default());
+            let until = |snapshot: &Snapshot| {
+                period.next_incident_change(incidents_since(snapshot, &period), &Scope::default())
+            };
             request.conditional_until(&[Kind::Issue, Kind::Deployment], until, |snapshot| {
                 let forecasts = analytics::capacity(
                     snapshot.reported_incidents(),
@@ -322,6 +323,25 @@ pub(crate) async fn get_cost(request: ApiRequest) -> Result<Response, Error> {
             })
         })
         .await
+}
+
+/// Leaves out the incidents that are older than a period. They come last in a snapshot.
+fn incidents_since<'a>(
+    snapshot: &'a Snapshot,
+    period: &Period,
+) -> impl Iterator<Item = ReportedIncident<'a>> + use<'a> {
+    let start = period.start.min(period.end);
+    snapshot
+        .reported_incidents()
+        .take_while(move |reported| reported.incident.created() >= start)
+}
+
+/// Like [`incidents_since`], for a kind whose list is in the order of creation.
+fn objects_since<'a, K: Indexed>(snapshot: &'a Snapshot, period: &Period) -> impl Iterator<Item = &'a K> + use<'a, K> {
+    let start = period.start.min(period.end);
+    snapshot
+        .objects::<K>()
+        .take_while(move |object| object.created_or_zero() >= start)
 }
 
 fn with_model_usage(snapshot: &Snapshot) -> impl Iterator<Item = AnyIncident<'_>> {

@@ -1,7 +1,7 @@
 //! The period of a report. Reports without explicit dates cover the last days and therefore change
 //! over time.
 
-use super::{ReportedIncident, ReportedPlan, Scope};
+use super::{ReportedIncident, Scope};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::analytics;
 use opsdeck_resources::{Typed, moment::format_exact};
@@ -76,16 +76,6 @@ impl Period {
         scope: &Scope,
     ) -> Option<Timestamp> {
         self.next_change_at(scope.incidents(incidents).map(|reported| reported.facts.created))
-    }
-
-    /// Like [`Self::next_change`], for plans.
-    pub fn next_plan_change<'a>(
-        &self,
-        plans: impl Iterator<Item = ReportedPlan<'a>>,
-        scope: &Scope,
-    ) -> Option<Timestamp> {
-        let own = plans.filter(|reported| scope.has_namespace(reported.plan));
-        self.next_change_at(own.map(|reported| reported.facts.created))
     }
 
     /// Returns the next time at which one of the timestamps enters or leaves the period.
