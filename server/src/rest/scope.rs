@@ -21,7 +21,8 @@ use opsdeck_store::catalog::{Catalog, Indexed, Snapshot};
 use std::sync::Arc;
 
 const ONLY_A_SHARE: &str = "insufficient permissions: this is your share of an incident that other namespaces have too. \
-                            You can acknowledge it, and approve and propose fixes for your own workloads";
+                            You can acknowledge it, approve the fixes of your own workloads, and propose one with \
+                            POST /api/v1/workloads/{name}/fixes";
 
 // === impl ApiRequest ===
 

@@ -160,7 +160,11 @@ async fn find_by_workload(client: &Client, namespace: &str, wanted: &str) -> Res
         .await?;
     if incident.shared.is_none() {
         let other = format!("{} -n {}", root.resource.name, root.namespace);
-        return Err(format!("{wanted} has no incident of its own. For the one that affects it, use {other}").into());
+        let reasons = reasons(client, workload).await;
+        return Err(format!(
+            "{wanted} has no incident of its own. For the one that affects it, name {other} instead{reasons}"
+        )
+        .into());
     }
     Ok(incident)
 }

@@ -224,6 +224,12 @@ pub(in crate::catalog) fn project_share(share: &TeamShare, context: &Context<'_>
     };
     let mut projection = project(incident, &diagnosis, context);
     projection.visibility = context.visibility_of_share(incident);
+    // The object of a share is only an identifier, and the team looks for its workloads.
+    for member in diagnosis.members {
+        projection = projection
+            .filter_value("kind", member.resource.kind)
+            .filter_value("resource", member.resource.name);
+    }
     projection
 }
 
