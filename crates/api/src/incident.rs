@@ -302,7 +302,7 @@ pub struct IncidentStatus {
     /// The time at which the workload served again, or else the incident was closed.
     #[schema(format = DateTime)]
     pub ended_at: Option<String>,
-    /// The length of an outage that has ended, without the time between relapses.
+    /// The time from `beganAt` to `endedAt`, without the time between relapses.
     pub duration_seconds: Option<i64>,
     /// The start and the end of each period between a recovery and a relapse, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -512,6 +512,15 @@ impl IncidentStatus {
     /// Returns the words that pages, terminals and chats show for the status.
     pub fn label(&self) -> &'static str {
         self.waits_for.map_or(self.stage.label(), WaitsFor::label)
+    }
+
+    /// Returns the end of the outage. None while it lasts, even if the incident is closed.
+    pub fn outage_ended_at(&self) -> Option<&String> {
+        if self.problem_persists {
+            None
+        } else {
+            self.ended_at.as_ref()
+        }
     }
 }
 

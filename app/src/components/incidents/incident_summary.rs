@@ -59,8 +59,10 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
             tr_format!("{} is no longer watched, and may still be affected.", what)
         }
         (Stage::Resolved, _) => {
+            // The outage can have outlasted a resolution by a person.
+            let has_outlasted = incident.resolved_at.is_some() && incident.status.ended_at > incident.resolved_at;
             let duration = match incident.status.duration_seconds {
-                Some(seconds @ 1..) => tr_format!(" after {}", format_duration(seconds)),
+                Some(seconds @ 1..) if !has_outlasted => tr_format!(" after {}", format_duration(seconds)),
                 _ => String::new(),
             };
             match &incident.resolved_by {

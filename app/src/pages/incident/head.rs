@@ -118,8 +118,10 @@ fn people(details: &IncidentDetails) -> AnyView {
             .as_ref()
             .and_then(|assigned| is_muted.then(|| tr_format!("Assigned to {}", assigned.to))),
         (outages > 1).then(|| match status.duration_seconds {
-            Some(seconds) => tr_format!("{} outages, {} down in total", outages, format_age(seconds)),
-            None => tr_format!("{} outages", outages),
+            Some(seconds) if !status.problem_persists => {
+                tr_format!("{} outages, {} down in total", outages, format_age(seconds))
+            }
+            _ => tr_format!("{} outages", outages),
         }),
         (details.members.owners > 1).then(|| plural(details.members.owners as u64, "team", "teams")),
         colleague::acknowledgement(details),

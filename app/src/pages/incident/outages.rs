@@ -141,6 +141,12 @@ fn by_outage(status: &IncidentStatus, events: &[IncidentEvent]) -> AnyView {
         } else {
             tr("Outage").to_owned()
         };
+        let is_unrecovered = status.problem_persists && index + 1 == outages.len();
+        let (end, length) = match end {
+            _ if is_unrecovered => (None, tr("not recovered").to_owned()),
+            Some(end) => (Some(end), format_age(end - start)),
+            None => (None, tr("ongoing").to_owned()),
+        };
         let pause = index.checked_sub(1).and_then(|earlier| outages[earlier].1);
         let heading = view! {
             <h2>{title.clone()}</h2>
@@ -148,7 +154,7 @@ fn by_outage(status: &IncidentStatus, events: &[IncidentEvent]) -> AnyView {
                 {short_time_view(start)} " – " {end.map(short_time_view)}
                 {pause.map(|at| format!(" · {}", tr_format!("came back after {}", format_age(start - at))))}
             </span>
-            <b>{end.map_or(tr("ongoing").to_owned(), |end| format_age(end - start))}</b>
+            <b>{length}</b>
         };
         let body = view! { <div class="body">{timeline::timeline(own)}</div> };
         if index + MAX_UNFOLDED < outages.len() {

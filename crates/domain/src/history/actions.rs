@@ -8,7 +8,11 @@ use super::{Draft, end_of_second};
 use crate::{
     access::audit::AuditAction,
     fixes::reported,
-    incidents::record::{ending::Ending, incident::Incident, state::Closure},
+    incidents::record::{
+        ending::Ending,
+        incident::{Incident, PastAcknowledgement},
+        state::Closure,
+    },
     masking,
     storage::object::MANAGER,
 };
@@ -191,8 +195,13 @@ fn add_unaudited(draft: &mut Draft, incident: &Incident) {
     if incident.is_declared {
         add(Some(incident.outage.began_at), None, Happening::Declared, "");
     }
-    if let Some(act) = &responses.last_acknowledgement {
-        add(act.at, act.by.as_deref(), Happening::Acknowledged, "");
+    for PastAcknowledgement { act, is_removal } in &responses.past_acknowledgements {
+        let kind = if *is_removal {
+            Happening::Unacknowledged
+        } else {
+            Happening::Acknowledged
+        };
+        add(act.at, act.by.as_deref(), kind, "");
     }
     if let Some(assignment) = &responses.assignment {
         let (act, assignee) = (&assignment.act, assignment.to.clone());

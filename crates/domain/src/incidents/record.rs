@@ -19,4 +19,5 @@ pub mod responses;
 pub(crate) mod share_name;
 pub mod state;
 pub mod status;
+pub(crate) mod team_history;
 pub mod team_responses;

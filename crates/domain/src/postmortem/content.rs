@@ -99,7 +99,7 @@ pub(super) fn status(
         "rootCause": join(&cause, "\n"),
         "impact": join(&impact, " "),
         "logAnalysisSummary": facts.evidence,
-        "duration": incident.outage.duration().map(duration::format),
+        "duration": incident.outage_length().map(duration::format),
         "actionsExecuted": facts.applied_plans().flat_map(executed_actions).collect::<Vec<_>>(),
         "generatedAt": moment::format(now),
     });
@@ -194,11 +194,7 @@ fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) ->
     } else {
         phrase!("{} was affected.", label(subject, subject))
     }];
-    let has_ended = incident
-        .state
-        .closure()
-        .is_none_or(|closure| !closure.problem_persists());
-    if has_ended && let Some(length) = incident.outage.duration().filter(|length| length.is_positive()) {
+    if let Some(length) = incident.outage_length().filter(|length| length.is_positive()) {
         sentences.push(phrase!("The outage lasted {}.", duration::format(length)));
     }
     if let Some(replicas) = report.replicas.filter(|replicas| replicas.ready < replicas.desired) {

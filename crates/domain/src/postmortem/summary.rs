@@ -9,7 +9,7 @@ use crate::{
 use opsdeck_api::{
     Phrase,
     diagnosis::Blame,
-    history::{FixStep, Happening, IncidentEvent},
+    history::{FixStep, Happening, IncidentEvent, OUTSIDER},
     phrase,
 };
 use opsdeck_resources::moment;
@@ -38,11 +38,7 @@ fn length(incident: &Incident) -> Phrase {
     let from = start.strftime("%F %H:%M").to_string();
     let is_same_day = from.starts_with(&end.strftime("%F").to_string());
     let to = end.strftime(if is_same_day { "%H:%M" } else { "%F %H:%M" });
-    if incident
-        .state
-        .closure()
-        .is_some_and(|closure| closure.problem_persists())
-    {
+    if incident.state.problem_persists() {
         phrase!(
             "It began at {} UTC, and had not ended when the incident was resolved {} later.",
             from,
@@ -108,7 +104,10 @@ fn responses(incident: &Incident, events: &[IncidentEvent]) -> Vec<Phrase> {
         .iter()
         .find(|event| event.kind == Happening::Acknowledged && !event.actor.name.is_empty())
     {
-        sentences.push(phrase!("{} acknowledged it after {}.", first.actor.name, delay(first)));
+        sentences.push(match first.actor.name.as_str() {
+            OUTSIDER => phrase!("Another team acknowledged it after {}.", delay(first)),
+            name => phrase!("{} acknowledged it after {}.", name, delay(first)),
+        });
     }
     let is_decision = |event: &&IncidentEvent| match &event.kind {
         Happening::Fix { step, .. } => *step == FixStep::Rejected,

@@ -5,7 +5,13 @@ use crate::{
     incidents::{
         evidence::{members, redaction, report},
         record::{
-            annotations::Edit, changes, ending::Ending, incident::Incident, origin, owners, state::State, status,
+            annotations::Edit,
+            changes,
+            ending::Ending,
+            incident::{Acknowledgement, Incident},
+            origin, owners,
+            state::State,
+            status,
         },
     },
     notifications::{
@@ -308,7 +314,7 @@ impl<'a> AnyIncident<'a> {
 /// Clients of the ChatCLI operator read the responses of people from these annotations.
 fn annotations_of(share: &Incident) -> StringMap {
     let mut edit = Edit::new();
-    if let Some(act) = &share.responses.last_acknowledgement {
+    if let Some(Acknowledgement { act, .. }) = &share.responses.acknowledgement {
         edit = edit.acknowledged(act.by.as_deref().unwrap_or_default(), act.at);
     }
     if let Some(at) = share.recovered_at {

@@ -9,11 +9,11 @@ use crate::{
             annotations::{self, Act},
             changes,
             ending::{self, Ending},
-            incident::{Acknowledgement, Incident, Relations, Responses},
+            incident::{Acknowledgement, Incident, PastAcknowledgement, Relations, Responses},
             origin, responses,
             state::{Closure, State},
             status::{self, Outage},
-            team_responses,
+            team_history, team_responses,
         },
     },
     storage::{
@@ -87,8 +87,8 @@ impl AffectedTeam {
             state,
             resolution: Phrase::default(),
             responses: Responses {
-                acknowledgement: act.clone().map(|act| Acknowledgement { act, is_partial: false }),
-                last_acknowledgement: act,
+                past_acknowledgements: past_acknowledgements(root, namespace, act.clone()),
+                acknowledgement: act.map(|act| Acknowledgement { act, is_partial: false }),
                 ..Responses::default()
             },
             relations: Relations::default(),
@@ -130,6 +130,22 @@ fn acknowledgement(root: &Issue, namespace: &str) -> Option<Act> {
         by: Some(OUTSIDER.into()),
         at: annotations::acknowledgement(root).and_then(|act| act.at),
     })
+}
+
+/// The list lacks an acknowledgement with kubectl, and one from before the team was affected.
+fn past_acknowledgements(root: &Issue, namespace: &str, current: Option<Act>) -> Vec<PastAcknowledgement> {
+    let mut past = team_history::of_namespace(root, namespace);
+    let of_cause = annotations::acknowledgement(root).map(|act| Act {
+        by: Some(OUTSIDER.into()),
+        ..act
+    });
+    for act in of_cause.into_iter().chain(current).map(PastAcknowledgement::from) {
+        if !past.contains(&act) {
+            past.push(act);
+        }
+    }
+    past.sort_by_key(|past| past.act.at);
+    past
 }
 
 /// Returns None while a workload is down.

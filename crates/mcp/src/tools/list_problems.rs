@@ -98,7 +98,7 @@ impl From<&IncidentItem> for Problem {
             cause: text::non_empty(&incident.cause),
             description: text::short(&incident.description),
             since: incident.status.began_at.clone(),
-            until: incident.status.ended_at.clone(),
+            until: incident.status.outage_ended_at().cloned(),
         }
     }
 }

@@ -243,7 +243,7 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
         incident.is_share().then(|| "shared with other namespaces".to_owned()),
         incident.owner.as_ref().map(|owner| format!("owner {owner}")),
         ago("began", &incident.status.began_at),
-        incident.status.ended_at.as_ref().and_then(|at| ago("ended", at)),
+        incident.status.outage_ended_at().and_then(|at| ago("ended", at)),
         incident
             .acknowledged
             .as_ref()

@@ -1,6 +1,6 @@
 //! The acknowledgement of an affected team, through its share and through the whole incident.
 
-use super::{ADMIN, FOREIGN, Preview, TEAM, VIEWER_KEY, route, text};
+use super::{ADMIN, FOREIGN, Preview, TEAM, VIEWER_KEY, items, route, text};
 use serde_json::{Value, json};
 
 const COLLEAGUE: &str = "preview-colleague";
@@ -34,6 +34,33 @@ async fn affected_team_acknowledges_only_for_itself() {
     assert_ne!(team(&preview, TEAM)["acknowledged"]["by"], ADMIN);
     assert_eq!(send(COLLEAGUE, "/unacknowledge").status, 200);
     assert_eq!(preview.incident(ADMIN)["acknowledged"]["by"], ADMIN);
+}
+
+#[tokio::test]
+async fn share_keeps_every_acknowledgement() {
+    let preview = Preview::with_fixes().await;
+    let send = |key, verb| {
+        let response = preview.send(key, "POST", &route(&preview.incident(key), verb), "{}");
+        assert_eq!(response.status, 200, "{}", response.text);
+    };
+    send(TEAM, "/acknowledge");
+    send(TEAM, "/unacknowledge");
+    send(COLLEAGUE, "/acknowledge");
+    send(ADMIN, "/acknowledge");
+    send(ADMIN, "/unacknowledge");
+    send(ADMIN, "/resolve");
+    let events = preview.get(TEAM, &(route(&preview.incident(TEAM), "/events") + "&pageSize=100"));
+    let lines = items(&events.body).iter().map(|event| text(&event["text"]));
+    assert_eq!(
+        lines.filter(|line| line.contains("cknowledged")).collect::<Vec<_>>(),
+        [
+            "Acknowledged by preview-team",
+            "Unacknowledged by preview-team",
+            "Acknowledged by preview-colleague",
+            "Acknowledged by another team",
+            "Unacknowledged by another team",
+        ]
+    );
 }
 
 #[tokio::test]

@@ -68,6 +68,8 @@ impl Case {
 #[tokio::test]
 async fn resolved_share_claims_no_recovery() {
     let preview = Preview::with_fixes().await;
+    let repairs = || preview.get(TEAM, "/api/v1/analytics/mttr").body["items"].take();
+    let repairs_before = repairs();
     let path = route(&preview.incident(ADMIN), "/resolve");
     assert_eq!(
         preview
@@ -86,6 +88,14 @@ async fn resolved_share_claims_no_recovery() {
         .text;
     assert!(page.contains("Resolved by another team") && page.contains("still present at the last check"));
     assert!(!page.contains("has recovered") && page.contains("Down when resolved"));
+    let timeline = format!("/incidents/analytics/{}?tab=timeline", text(&share["name"]));
+    assert!(preview.get(TEAM, &timeline).text.contains("not recovered"));
+    let shown = preview.run(TEAM, &format!("show {}", text(&share["number"])));
+    assert!(
+        shown.contains("still present") && !shown.contains(", ended "),
+        "{shown}"
+    );
+    assert_eq!(repairs(), repairs_before);
     assert_only_own("page", &page);
     assert_only_own("item", &share.to_string());
 }

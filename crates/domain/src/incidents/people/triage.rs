@@ -118,21 +118,23 @@ impl Triage {
         use Response::{Acknowledgement, Snooze};
         let rights = &rights.into();
         match self {
-            Self::Acknowledge => Ok(Acknowledgement.add_values(acknowledge(issue, by, now), Some(now), issue, rights)),
-            Self::Unacknowledge => Ok(Acknowledgement.add_values(unacknowledge(issue)?, None, issue, rights)),
-            Self::AcknowledgeForTeam => write_for_team(issue, rights, Some((by, now))),
+            Self::Acknowledge => {
+                Ok(Acknowledgement.add_values(acknowledge(issue, by, now), Some(now), issue, rights, now))
+            }
+            Self::Unacknowledge => Ok(Acknowledgement.add_values(unacknowledge(issue)?, None, issue, rights, now)),
+            Self::AcknowledgeForTeam => write_for_team(issue, rights.write_for_team(issue, by, false, now)),
             Self::UnacknowledgeForTeam => {
                 let namespaces = rights.affected_namespaces(issue);
                 if !(namespaces.iter()).any(|namespace| team_responses::acknowledgement(issue, namespace).is_some()) {
                     return Err(TriageError::NothingToUndo("acknowledged"));
                 }
-                write_for_team(issue, rights, None)
+                write_for_team(issue, rights.write_for_team(issue, by, true, now))
             }
             Self::Snooze(length) => {
                 let until = Some(later(now, *length));
-                Ok(Snooze.add_values(snooze(issue, *length, by, now), until, issue, rights))
+                Ok(Snooze.add_values(snooze(issue, *length, by, now), until, issue, rights, now))
             }
-            Self::Unsnooze => Ok(Snooze.add_values(unsnooze(issue, now)?, None, issue, rights)),
+            Self::Unsnooze => Ok(Snooze.add_values(unsnooze(issue, now)?, None, issue, rights, now)),
             Self::Resolve(how) => Ok(resolve(issue, how, by, now)?),
             Self::Reopen(reason) => reopen(issue, reason, by, now),
             Self::Assign(to) => Ok(assign(issue, to, by, now)),
@@ -164,12 +166,8 @@ pub fn unacknowledge(issue: &Issue) -> Result<PlannedWrite, TriageError> {
 }
 
 /// The audit event names no namespace, because the owner of the cause can read it with kubectl.
-fn write_for_team(
-    issue: &Issue,
-    rights: &Responder,
-    act: Option<(&str, Timestamp)>,
-) -> Result<PlannedWrite, TriageError> {
-    let verb = rights.write_for_team(issue, act).map_err(TriageError::TeamNotStored)?;
+fn write_for_team(issue: &Issue, verb: Result<Verb, WriteError>) -> Result<PlannedWrite, TriageError> {
+    let verb = verb.map_err(TriageError::TeamNotStored)?;
     Ok(PlannedWrite::new(verb).with_audit_detail("state", state(issue)))
 }
 

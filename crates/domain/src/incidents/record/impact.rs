@@ -21,7 +21,7 @@ use std::{
 };
 
 /// Has no fixed share of its Issue, because it is written before the other records can grow.
-pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + 8_000);
+pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + 11_000);
 /// The rest of the record is for the responses of people, and for their closing.
 pub(crate) const MAX_SPREAD_BYTES: usize = 6_000;
 

@@ -9,7 +9,7 @@ use super::{
     status::{self, Outage},
 };
 use crate::storage::wire;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     Phrase, ResourceRef,
     fix::FixState,
@@ -48,8 +48,8 @@ pub struct Incident {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Responses {
     pub acknowledgement: Option<Acknowledgement>,
-    /// The acknowledgement of an earlier outage no longer counts, but it has happened.
-    pub last_acknowledgement: Option<Act>,
+    /// Those that the Issue knows, oldest first, including the ones that no longer count.
+    pub past_acknowledgements: Vec<PastAcknowledgement>,
     /// None once the incident is closed.
     pub snooze: Option<Snooze>,
     pub assignment: Option<Assignment>,
@@ -64,6 +64,13 @@ pub struct Acknowledgement {
     pub act: Act,
     /// The outage affects namespaces in which the person is no operator.
     pub is_partial: bool,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct PastAcknowledgement {
+    pub act: Act,
+    /// The person has unacknowledged the incident.
+    pub is_removal: bool,
 }
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -110,6 +117,14 @@ impl Incident {
         }
     }
 
+    /// Returns the length of the outage. None while it lasts, even if the incident is closed.
+    pub fn outage_length(&self) -> Option<SignedDuration> {
+        if self.state.problem_persists() {
+            return None;
+        }
+        self.outage.duration()
+    }
+
     /// Returns the status for the API. `fixes` are the states of the incident's fixes.
     pub fn status(&self, fixes: impl IntoIterator<Item = FixState>) -> IncidentStatus {
         let (stage, waits_for) = self.state.stage(fixes);
@@ -117,7 +132,7 @@ impl Incident {
         IncidentStatus {
             stage,
             waits_for,
-            problem_persists: self.state.closure().is_some_and(|closure| closure.problem_persists()),
+            problem_persists: self.state.problem_persists(),
             began_at: moment::format(outage.began_at),
             relapsed_at: outage.relapsed_at().map(moment::format),
             ended_at: outage.ended_at.map(moment::format),
@@ -133,8 +148,9 @@ impl Incident {
 
 impl Responses {
     fn of(issue: &Issue, state: &State, now: Timestamp) -> Self {
+        let latest = annotations::acknowledgement(issue);
         let mut current = Self {
-            last_acknowledgement: annotations::acknowledgement(issue),
+            past_acknowledgements: latest.iter().cloned().map(PastAcknowledgement::from).collect(),
             assignment: annotations::assignment(issue),
             reopening: annotations::reopening(issue),
             correction: correction::of(issue),
@@ -143,15 +159,20 @@ impl Responses {
         };
         if responses::is_acknowledged(issue) {
             let is_partial = state.is_open() && !responses::is_fully_acknowledged(issue);
-            current.acknowledgement = current
-                .last_acknowledgement
-                .clone()
-                .map(|act| Acknowledgement { act, is_partial });
+            current.acknowledgement = latest.map(|act| Acknowledgement { act, is_partial });
         }
         if state.is_open() && responses::snooze_end(issue, now).is_some() {
             current.snooze = annotations::snooze(issue);
         }
         current
+    }
+}
+
+// === impl PastAcknowledgement ===
+
+impl From<Act> for PastAcknowledgement {
+    fn from(act: Act) -> Self {
+        Self { act, is_removal: false }
     }
 }
 

@@ -9,6 +9,7 @@ use super::{
     impact::{self, Impact},
     origin,
     status::{closed_at, is_open, opened_at, outage},
+    team_history::{TeamHistory, TeamMember},
     team_responses::{self, TeamAcknowledgements},
 };
 use crate::{
@@ -63,6 +64,8 @@ pub(crate) struct ResponseRecord {
     snooze: Option<Values>,
     #[serde(skip_serializing_if = "TeamAcknowledgements::is_empty")]
     pub(super) teams: TeamAcknowledgements,
+    #[serde(skip_serializing_if = "TeamHistory::is_empty")]
+    pub(super) history: TeamHistory,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
@@ -136,20 +139,36 @@ impl Responder {
         team_responses::namespaces(issue, &self.teams)
     }
 
-    /// Returns the write that stores the acknowledgement of an affected team, or else removes it.
-    pub(crate) fn write_for_team(&self, issue: &Issue, act: Option<(&str, Timestamp)>) -> Result<Verb, WriteError> {
+    /// Returns the write that stores the acknowledgement of an affected team, or removes it.
+    pub(crate) fn write_for_team(
+        &self,
+        issue: &Issue,
+        by: &str,
+        is_removal: bool,
+        now: Timestamp,
+    ) -> Result<Verb, WriteError> {
         let mut impact = Impact::of(issue);
-        self.update_teams(&mut impact, act.map(|(by, at)| (Some(by), at)));
+        let member = TeamMember {
+            name: by.to_owned(),
+            namespaces: self.affected_namespaces(issue),
+        };
+        self.update_teams(&mut impact, Some(member), is_removal, now);
         let text = impact::RECORD.write(issue, &impact)?;
         Ok(Edit::new().record(&impact::RECORD, Some(text)).patch())
     }
 
-    fn update_teams(&self, impact: &mut Impact, act: Option<(Option<&str>, Timestamp)>) {
-        match (&impact.spread, act) {
-            (Some(spread), Some((by, at))) => impact.responses.teams.add(spread, &self.teams, by, at),
-            (Some(spread), None) => impact.responses.teams.remove(spread, &self.teams),
-            (None, _) => {}
+    /// `member` is None for an operator of the cause.
+    fn update_teams(&self, impact: &mut Impact, member: Option<TeamMember>, is_removal: bool, now: Timestamp) {
+        let Some(spread) = impact.spread.as_ref().filter(|spread| !spread.namespaces.is_empty()) else {
+            return;
+        };
+        if is_removal {
+            impact.responses.teams.remove(spread, &self.teams);
+        } else {
+            let by = member.as_ref().map(|member| member.name.as_str());
+            impact.responses.teams.add(spread, &self.teams, by, now);
         }
+        impact.responses.history.add(member, is_removal, now);
     }
 }
 
@@ -177,6 +196,7 @@ impl Response {
         time: Option<Timestamp>,
         issue: &Issue,
         responder: &Responder,
+        now: Timestamp,
     ) -> PlannedWrite {
         let former = Impact::of(issue);
         let mut impact = former.clone();
@@ -186,7 +206,7 @@ impl Response {
         });
         if self == Self::Acknowledgement {
             values = values.map(|values| values.widened(responder, self.current(issue)));
-            responder.update_teams(&mut impact, time.map(|at| (None, at)));
+            responder.update_teams(&mut impact, None, time.is_none(), now);
         }
         *impact.responses.get_mut(self) = values;
         if impact == former {

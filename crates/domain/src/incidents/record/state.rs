@@ -89,6 +89,11 @@ impl State {
         }
     }
 
+    /// Returns whether the incident is closed, although the diagnosis has not seen its problem end.
+    pub fn problem_persists(&self) -> bool {
+        self.closure().is_some_and(Closure::problem_persists)
+    }
+
     /// Returns when the problem of a closed incident has ended, or None if it may remain.
     pub fn problem_ended_at(&self) -> Option<Timestamp> {
         match self.closure()?.problem {

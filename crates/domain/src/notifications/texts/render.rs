@@ -297,9 +297,13 @@ fn facts(
     let fix = Vec::from_iter(fix.into_iter().chain(link).map(|part| text(&part))).join("\n");
     let applied = topic.plan.filter(|plan| !topic::is_proposal(plan));
     // The outage of a merged incident has outlasted it.
-    let outage = topic.incident.outage.duration().filter(|_| {
-        entry.event == EventKind::Resolved && topic.incident.relations.root.is_none() && !ending::is_discarded(issue)
-    });
+    let has_ended =
+        entry.event == EventKind::Resolved && topic.incident.relations.root.is_none() && !ending::is_discarded(issue);
+    let outage = if has_ended {
+        topic.incident.outage_length()
+    } else {
+        None
+    };
     let acknowledgement = topic.incident.responses.acknowledgement.as_ref();
     let acknowledged_by = acknowledgement.and_then(|acknowledgement| acknowledgement.act.by.as_deref());
     let additions = if topic.is_over {

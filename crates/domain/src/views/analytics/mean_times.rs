@@ -3,6 +3,7 @@
 use super::{IncidentFacts, Mean, ReportedIncident, Scope, elapsed};
 use crate::incidents::record::{
     ending::{self, Ending},
+    state::State,
     status::outage,
 };
 use jiff::civil::Date;
@@ -14,15 +15,24 @@ pub fn mttd<'a>(incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>, 
     by_day(incidents, scope, |facts| Some(facts.time_to_detect))
 }
 
-/// Returns the mean time to resolve, by the day of the creation. A superseded incident is left out,
-/// because its outage continues in another one.
+/// Returns the mean time to repair, by the day of the creation.
 pub fn mttr<'a>(incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>, scope: &Scope) -> Vec<MeanPoint> {
     by_day(incidents, scope, |facts| facts.time_to_repair)
 }
 
 pub(super) fn time_to_repair(issue: &Issue) -> Option<i128> {
-    ending::of(issue).filter(|ending| *ending != Ending::Superseded)?;
-    time_to_resolve(issue)
+    if is_repaired(&State::of(issue)) {
+        time_to_resolve(issue)
+    } else {
+        None
+    }
+}
+
+/// The outage of a superseded incident continues in another one. An incident that a person has
+/// resolved counts once its workload recovers.
+pub(super) fn is_repaired(state: &State) -> bool {
+    let ending = state.closure().and_then(|closure| closure.ending);
+    ending.is_some_and(|ending| ending != Ending::Superseded) && !state.problem_persists()
 }
 
 /// Opsdeck creates an incident when it detects the outage. The ChatCLI operator creates it first,
@@ -75,13 +85,14 @@ fn by_day<'a>(
 #[cfg(test)]
 mod tests {
     use super::{mttd, mttr};
-    use crate::incidents::record::origin::is_chaos;
+    use crate::incidents::record::{annotations::Edit, origin::is_chaos};
+    use crate::storage::object::{MANAGED_BY_LABEL, MANAGER};
     use crate::views::analytics::{
         Scope,
         generators::{self, all},
     };
     use opsdeck_api::analytics::MeanPoint;
-    use opsdeck_resources::{Issue, IssueState};
+    use opsdeck_resources::{Issue, IssueState, issue::CAUSE_LABEL};
     use opsdeck_testkit::fixtures::{Fixture, at, incident};
     use proptest::prelude::*;
 
@@ -113,6 +124,22 @@ mod tests {
         assert_eq!(
             values(&mttr(all(&issues), &Scope::default())),
             [("2026-09-23", 60.0, 1)]
+        );
+    }
+
+    #[test]
+    fn repair_lasts_until_the_recovery_after_a_resolution() {
+        let down = ended("2026-09-23T12:00:00Z", "2026-09-23T12:01:00Z")
+            .labelled(MANAGED_BY_LABEL, MANAGER)
+            .labelled(CAUSE_LABEL, "crash-loop");
+        assert_eq!(mttr([&*down], &Scope::default()), []);
+        let recovered = down.with(|issue| {
+            let edit = Edit::new().recovered(at("2026-09-23T12:10:00Z"));
+            edit.apply(issue.metadata.annotations.get_or_insert_default());
+        });
+        assert_eq!(
+            values(&mttr([&*recovered], &Scope::default())),
+            [("2026-09-23", 600.0, 1)]
         );
     }
 

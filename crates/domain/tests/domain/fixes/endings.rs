@@ -147,6 +147,8 @@ fn note_of_person_reopens_nothing() {
         outage.after(30, true);
         assert_eq!(outage.state(), ("Resolved".into(), Some(Ending::Manual)), "{note}");
         assert_eq!(outage.issue.status.as_ref().unwrap().resolution, note);
+        assert_eq!(mttr([&outage.issue], &Scope::default()), [], "{note}");
+        outage.after(30, false);
         assert_eq!(mttr([&outage.issue], &Scope::default()).len(), 1, "{note}");
     }
 }
