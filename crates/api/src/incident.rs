@@ -294,6 +294,10 @@ pub struct IncidentStatus {
     /// The incident is closed, but Opsdeck has not seen its problem end.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub problem_persists: bool,
+    /// The incident was closed while its workload stayed down, so `endedAt` and `durationSeconds`
+    /// describe only the incident. Unlike `problemPersists`, this stays true after a late recovery.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub closed_early: bool,
     #[schema(format = DateTime)]
     pub began_at: String,
     /// The start of the latest relapse. Absent if there was none.
@@ -514,9 +518,9 @@ impl IncidentStatus {
         self.waits_for.map_or(self.stage.label(), WaitsFor::label)
     }
 
-    /// Returns the end of the outage. None while it lasts, even if the incident is closed.
+    /// Returns the end of the outage. None while it lasts, and if it has outlasted the incident.
     pub fn outage_ended_at(&self) -> Option<&String> {
-        if self.problem_persists {
+        if self.closed_early {
             None
         } else {
             self.ended_at.as_ref()

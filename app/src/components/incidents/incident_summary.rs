@@ -59,10 +59,8 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
             tr_format!("{} is no longer watched, and may still be affected.", what)
         }
         (Stage::Resolved, _) => {
-            // The outage can have outlasted a resolution by a person.
-            let has_outlasted = incident.resolved_at.is_some() && incident.status.ended_at > incident.resolved_at;
             let duration = match incident.status.duration_seconds {
-                Some(seconds @ 1..) if !has_outlasted => tr_format!(" after {}", format_duration(seconds)),
+                Some(seconds @ 1..) => tr_format!(" after {}", format_duration(seconds)),
                 _ => String::new(),
             };
             match &incident.resolved_by {
@@ -71,7 +69,7 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
                     if incident.is_share() { tr(by) } else { by },
                     duration
                 ),
-                None if incident.status.problem_persists => tr_format!("Resolved{}.", duration),
+                None if incident.status.closed_early => tr_format!("Resolved{}.", duration),
                 // An alert also ends if its rule is deleted, or if its sender falls silent.
                 None if incident.is_symptom() => tr_format!("Resolved{}.", duration),
                 None if incident.ending == Some(IncidentEnding::Superseded) => {

@@ -41,20 +41,14 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
         _ => tr("Ended"),
     };
     let status = &incident.status;
-    let is_own_time = incident.is_open()
-        || incident
-            .resolved_at
-            .as_ref()
-            .is_some_and(|at| Some(at) != status.ended_at.as_ref());
-    let recovered = if is_own_time {
-        status.outage_ended_at().cloned()
-    } else {
-        None
-    };
+    let recovered = status
+        .ended_at
+        .clone()
+        .filter(|_| incident.is_open() || incident.resolved_at > status.ended_at);
     // The end of a failed incident is only an estimate.
     let duration = status
         .duration_seconds
-        .filter(|seconds| *seconds > 0 && status.stage != Stage::Closed && !status.problem_persists);
+        .filter(|seconds| *seconds > 0 && status.stage != Stage::Closed && !status.closed_early);
     let ended = incident.resolved_at.clone().map(|at| {
         let by = incident
             .resolved_by

@@ -118,7 +118,7 @@ fn people(details: &IncidentDetails) -> AnyView {
             .as_ref()
             .and_then(|assigned| is_muted.then(|| tr_format!("Assigned to {}", assigned.to))),
         (outages > 1).then(|| match status.duration_seconds {
-            Some(seconds) if !status.problem_persists => {
+            Some(seconds) if !status.closed_early => {
                 tr_format!("{} outages, {} down in total", outages, format_age(seconds))
             }
             _ => tr_format!("{} outages", outages),

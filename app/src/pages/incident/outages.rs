@@ -141,9 +141,9 @@ fn by_outage(status: &IncidentStatus, events: &[IncidentEvent]) -> AnyView {
         } else {
             tr("Outage").to_owned()
         };
-        let is_unrecovered = status.problem_persists && index + 1 == outages.len();
+        let has_unknown_end = status.closed_early && index + 1 == outages.len();
         let (end, length) = match end {
-            _ if is_unrecovered => (None, tr("not recovered").to_owned()),
+            _ if has_unknown_end => (None, tr("still affected when resolved").to_owned()),
             Some(end) => (Some(end), format_age(end - start)),
             None => (None, tr("ongoing").to_owned()),
         };

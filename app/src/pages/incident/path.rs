@@ -194,7 +194,7 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, has_erro
     };
     let time = |text: &str| parse_time(text).map(short_time_view);
     let age = match &incident.status.ended_at {
-        Some(end) if has_error && !incident.status.problem_persists => {
+        Some(end) if has_error && !incident.status.closed_early => {
             Some(view! { " · " {time(&incident.status.began_at)} " – " {time(end)} })
         }
         Some(_) => None,

@@ -113,7 +113,7 @@ impl Axis {
             Some(_) if incident.ending == Some(IncidentEnding::Superseded) => {
                 ("past", tr("moved to another incident").to_owned())
             }
-            Some(time) if status.problem_persists => ("past", tr_format!("resolved after {}, not recovered", time)),
+            Some(time) if status.closed_early => ("past", tr_format!("resolved after {}, while still affected", time)),
             Some(time) => ("past", tr_format!("ended after {}", time)),
         };
         let bar = self.bar(start, end.unwrap_or(self.now), class);

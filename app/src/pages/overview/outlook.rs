@@ -48,7 +48,7 @@ pub(super) fn outlook(overview: &Overview, silences: &[Silence]) -> AnyView {
         let duration = format_duration(incident.status.duration_seconds.unwrap_or_default());
         let result = match incident.ending {
             Some(IncidentEnding::Fixed) => tr_format!("fixed after {}", duration),
-            _ if incident.status.problem_persists => tr_format!("resolved after {}, not recovered", duration),
+            _ if incident.status.closed_early => tr_format!("resolved after {}, while still affected", duration),
             _ => tr_format!("ended after {}", duration),
         };
         view! {

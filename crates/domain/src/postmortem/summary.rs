@@ -38,7 +38,7 @@ fn length(incident: &Incident) -> Phrase {
     let from = start.strftime("%F %H:%M").to_string();
     let is_same_day = from.starts_with(&end.strftime("%F").to_string());
     let to = end.strftime(if is_same_day { "%H:%M" } else { "%F %H:%M" });
-    if incident.state.problem_persists() {
+    if incident.state.is_closed_early() {
         phrase!(
             "It began at {} UTC, and had not ended when the incident was resolved {} later.",
             from,

@@ -5,7 +5,7 @@ use crate::{
     fleet::{View, federation::HealthCounts},
     incidents::{
         lifecycle::from_alerts::anomaly::Correlation,
-        record::{ending::is_discarded, state::State, status::outage},
+        record::{ending::is_discarded, status::outage},
     },
     monitoring::slo::{self, incidents::objective_of},
     notifications::reminder::{ReminderRecord, escalation::EscalationState, sla::Promise},
@@ -139,13 +139,11 @@ pub fn of_issue(before: Option<&Issue>, after: &Issue) -> Vec<Sample> {
     let status = after.status.as_ref();
     if let Some(status) = status.filter(|status| status.state.is_known() && Some(&status.state) != old_state) {
         samples.push(ISSUES.sample(&[severity, status.state.as_str()], 1.0));
-        if status.resolved_at.is_some()
-            && !is_discarded(after)
-            && !State::of(after).problem_persists()
-            && let Some(time) = outage(after).duration()
-        {
-            samples.push(ISSUE_RESOLUTION.sample(&[], time.as_secs_f64()));
-        }
+        let time = status
+            .resolved_at
+            .and(outage(after).duration())
+            .filter(|_| !is_discarded(after));
+        samples.extend(time.map(|time| ISSUE_RESOLUTION.sample(&[], time.as_secs_f64())));
     }
     if let (None, Some((objective, service))) = (before, objective_of(after)) {
         let sample = SLO_VIOLATIONS.sample(&[service, &objective.name, severity], 1.0);

@@ -89,7 +89,12 @@ async fn resolved_share_claims_no_recovery() {
     assert!(page.contains("Resolved by another team") && page.contains("still present at the last check"));
     assert!(!page.contains("has recovered") && page.contains("Down when resolved"));
     let timeline = format!("/incidents/analytics/{}?tab=timeline", text(&share["name"]));
-    assert!(preview.get(TEAM, &timeline).text.contains("not recovered"));
+    assert!(
+        preview
+            .get(TEAM, &timeline)
+            .text
+            .contains("still affected when resolved")
+    );
     let shown = preview.run(TEAM, &format!("show {}", text(&share["number"])));
     assert!(
         shown.contains("still present") && !shown.contains(", ended "),

@@ -5,7 +5,7 @@ use super::{
     correction,
     impact::Impact,
     origin, owners, responses,
-    state::State,
+    state::{Closure, State},
     status::{self, Outage},
 };
 use crate::storage::wire;
@@ -117,9 +117,9 @@ impl Incident {
         }
     }
 
-    /// Returns the length of the outage. None while it lasts, even if the incident is closed.
+    /// Returns the length of the outage. None while it lasts, and if it has outlasted the incident.
     pub fn outage_length(&self) -> Option<SignedDuration> {
-        if self.state.problem_persists() {
+        if self.state.is_closed_early() {
             return None;
         }
         self.outage.duration()
@@ -132,7 +132,8 @@ impl Incident {
         IncidentStatus {
             stage,
             waits_for,
-            problem_persists: self.state.problem_persists(),
+            problem_persists: self.state.closure().is_some_and(Closure::problem_persists),
+            closed_early: self.state.is_closed_early(),
             began_at: moment::format(outage.began_at),
             relapsed_at: outage.relapsed_at().map(moment::format),
             ended_at: outage.ended_at.map(moment::format),

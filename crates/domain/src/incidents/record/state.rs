@@ -6,12 +6,15 @@ use super::{
     ending::{self, Ending},
     origin, status,
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     fix::FixState,
     incident::{Stage, WaitsFor},
 };
 use opsdeck_resources::{Issue, IssueState};
+
+/// People often resolve an incident right after their repair, before its new pods are ready.
+const MAX_RECOVERY_DELAY: SignedDuration = SignedDuration::from_mins(2);
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum State {
@@ -89,9 +92,14 @@ impl State {
         }
     }
 
-    /// Returns whether the incident is closed, although the diagnosis has not seen its problem end.
-    pub fn problem_persists(&self) -> bool {
-        self.closure().is_some_and(Closure::problem_persists)
+    /// Returns whether the incident was closed while its workload stayed down. The length of that
+    /// outage is unknown, because a closed incident follows neither its members nor a new cause.
+    pub fn is_closed_early(&self) -> bool {
+        self.closure().is_some_and(|closure| match closure.problem {
+            Problem::Ended { at } => at.duration_since(closure.at) > MAX_RECOVERY_DELAY,
+            Problem::Persists => true,
+            Problem::Unknown => false,
+        })
     }
 
     /// Returns when the problem of a closed incident has ended, or None if it may remain.

@@ -18,8 +18,7 @@ pub static CLOSED_STATES: [IssueState; 2] = [IssueState::Resolved, IssueState::F
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Outage {
     pub began_at: Timestamp,
-    /// The time since which the workload serves again, or else that of the closing. None while the
-    /// outage of an open incident lasts.
+    /// None while the outage lasts. The outage of a closed incident has ended.
     pub ended_at: Option<Timestamp>,
     /// The periods between a recovery and a relapse.
     pub(crate) served: Vec<(Timestamp, Timestamp)>,
@@ -44,7 +43,7 @@ pub fn closed_at(issue: &Issue) -> Option<Timestamp> {
     status.resolved_at.or_else(last_change)
 }
 
-/// Returns the outage, which ends when the workload serves again, even after the closing.
+/// Returns the outage, which ends when the workload serves again or the incident is closed.
 pub fn outage(issue: &Issue) -> Outage {
     let (recovered_at, served) = (annotations::recovered_at(issue), annotations::served_periods(issue));
     Outage::new(began_at(issue), recovered_at, closed_at(issue), served)
@@ -69,7 +68,8 @@ impl Outage {
         closed_at: Option<Timestamp>,
         mut served: Vec<(Timestamp, Timestamp)>,
     ) -> Self {
-        let ended_at = recovered_at.or(closed_at).map(|at| at.max(began_at));
+        let ended_at = recovered_at.into_iter().chain(closed_at).min();
+        let ended_at = ended_at.map(|at| at.max(began_at));
         served.retain(|(_, relapsed_at)| ended_at.is_none_or(|ended_at| *relapsed_at <= ended_at));
         Self {
             began_at,

@@ -267,10 +267,7 @@ pub(crate) fn judge(record: &mut ReminderRecord, issue: &Issue, inputs: &Inputs<
         record.counts.extend(retraction);
         return Outcome::default();
     }
-    // An SLA promises a resolution, which a person can give before the workload recovers.
-    let ended_at = outage(issue)
-        .ended_at
-        .map(|at| at.min(closed_at(issue).unwrap_or(now)).min(now));
+    let ended_at = outage(issue).ended_at.map(|at| at.min(now));
     // The clocks are read when the incident loses its mark, so that a breach is announced then.
     let is_marked = drilled::is_drill(issue, now);
     if is_marked && ended_at.is_none() {

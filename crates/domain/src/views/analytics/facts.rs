@@ -3,7 +3,7 @@
 
 use super::{
     elapsed,
-    mean_times::{is_repaired, time_to_detect, time_to_repair, time_to_resolve},
+    mean_times::{time_to_detect, time_to_repair, time_to_resolve},
 };
 use crate::{
     incidents::record::{
@@ -133,7 +133,8 @@ impl IncidentFacts {
 
     fn of_share(share: Incident) -> Self {
         let closure = share.state.closure();
-        let outage = closure.and(share.outage.duration()).map(|duration| duration.as_nanos());
+        let outage = closure.and(share.outage_length()).map(|duration| duration.as_nanos());
+        let is_superseded = closure.is_some_and(|closure| closure.ending == Some(Ending::Superseded));
         Self {
             risk_score: share.risk_score,
             state: Some(share.state.issue_state()),
@@ -141,7 +142,7 @@ impl IncidentFacts {
             owner: share.owner.map(Into::into),
             cause: share.cause.map(Into::into),
             time_to_detect: elapsed(share.outage.began_at, share.created_at),
-            time_to_repair: if is_repaired(&share.state) { outage } else { None },
+            time_to_repair: if is_superseded { None } else { outage },
             compliance: Some(ComplianceFacts {
                 has_detection_time: true,
                 time_to_resolve: outage,

@@ -20,19 +20,10 @@ pub fn mttr<'a>(incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>, 
     by_day(incidents, scope, |facts| facts.time_to_repair)
 }
 
+/// The outage of a superseded incident continues in another one.
 pub(super) fn time_to_repair(issue: &Issue) -> Option<i128> {
-    if is_repaired(&State::of(issue)) {
-        time_to_resolve(issue)
-    } else {
-        None
-    }
-}
-
-/// The outage of a superseded incident continues in another one. An incident that a person has
-/// resolved counts once its workload recovers.
-pub(super) fn is_repaired(state: &State) -> bool {
-    let ending = state.closure().and_then(|closure| closure.ending);
-    ending.is_some_and(|ending| ending != Ending::Superseded) && !state.problem_persists()
+    ending::of(issue).filter(|ending| *ending != Ending::Superseded)?;
+    time_to_resolve(issue)
 }
 
 /// Opsdeck creates an incident when it detects the outage. The ChatCLI operator creates it first,
@@ -50,8 +41,11 @@ pub(super) fn time_to_detect(issue: &Issue) -> i128 {
 
 /// Returns the length of the outage. The ChatCLI operator counts from an incident's creation.
 pub(super) fn time_to_resolve(issue: &Issue) -> Option<i128> {
-    let status = issue.status.as_ref().filter(|_| !ending::is_discarded(issue))?;
-    let outage = status.resolved_at.map(|_| outage(issue))?;
+    issue.status.as_ref()?.resolved_at?;
+    if ending::is_discarded(issue) || State::of(issue).is_closed_early() {
+        return None;
+    }
+    let outage = outage(issue);
     match issue.label(CAUSE_LABEL) {
         Some(_) => Some(outage.duration()?.as_nanos()),
         None => Some(elapsed(issue.created_or_zero(), outage.ended_at?)),
@@ -128,19 +122,20 @@ mod tests {
     }
 
     #[test]
-    fn repair_lasts_until_the_recovery_after_a_resolution() {
+    fn resolution_while_down_is_no_repair() {
         let down = ended("2026-09-23T12:00:00Z", "2026-09-23T12:01:00Z")
             .labelled(MANAGED_BY_LABEL, MANAGER)
             .labelled(CAUSE_LABEL, "crash-loop");
         assert_eq!(mttr([&*down], &Scope::default()), []);
-        let recovered = down.with(|issue| {
-            let edit = Edit::new().recovered(at("2026-09-23T12:10:00Z"));
-            edit.apply(issue.metadata.annotations.get_or_insert_default());
-        });
-        assert_eq!(
-            values(&mttr([&*recovered], &Scope::default())),
-            [("2026-09-23", 600.0, 1)]
-        );
+        for (time, repairs) in [
+            ("2026-09-23T12:03:00Z", &[("2026-09-23", 60.0, 1)][..]),
+            ("2026-09-23T12:03:01Z", &[]),
+        ] {
+            let mut recovered = Issue::clone(&down);
+            let annotations = recovered.metadata.annotations.get_or_insert_default();
+            Edit::new().recovered(at(time)).apply(annotations);
+            assert_eq!(values(&mttr([&recovered], &Scope::default())), repairs);
+        }
     }
 
     #[test]

@@ -148,7 +148,15 @@ fn note_of_person_reopens_nothing() {
         assert_eq!(outage.state(), ("Resolved".into(), Some(Ending::Manual)), "{note}");
         assert_eq!(outage.issue.status.as_ref().unwrap().resolution, note);
         assert_eq!(mttr([&outage.issue], &Scope::default()), [], "{note}");
-        outage.after(30, false);
+    }
+}
+
+#[test]
+fn note_of_person_does_not_change_the_repair_time() {
+    for note in NOTES {
+        let mut outage = Outage::new();
+        outage.apply(outage.decide(&Triage::Resolve(note.into())));
+        outage.after(1, false);
         assert_eq!(mttr([&outage.issue], &Scope::default()).len(), 1, "{note}");
     }
 }
