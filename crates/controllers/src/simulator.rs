@@ -28,7 +28,11 @@ use opsdeck_domain::{
     incidents::{
         evidence::observation::Observation,
         lifecycle::{IncidentTracker, update_graph},
-        record::{annotations, origin, state::State, status::is_open},
+        record::{
+            annotations, origin,
+            state::{Closure, State},
+            status::is_open,
+        },
     },
     storage::object::{conditional, is_managed, whole_second},
 };
@@ -131,7 +135,15 @@ impl Simulator {
                 && State::of(issue) == State::Open
                 && (observed.diagnosis.findings.iter()).all(|finding| finding.resource != origin::problem(issue))
         };
-        let is_due = |issue: &Issue| is_recovering(issue) || has_no_problem(issue);
+        // The tracker notes which teams still fail, so that the failure of another one reopens it.
+        let is_closed_early = |issue: &Issue| {
+            let is_recent = |closure: &Closure| observed.time.duration_since(closure.at).as_secs() < 60;
+            origin::problem(issue).has_parts()
+                && State::of(issue)
+                    .closure()
+                    .is_some_and(|closure| closure.problem_persists() && is_recent(closure))
+        };
+        let is_due = |issue: &Issue| is_recovering(issue) || has_no_problem(issue) || is_closed_early(issue);
         if !has_news && !snapshot.believed_issues().any(is_due) {
             return update_graphs(observation, context).await;
         }

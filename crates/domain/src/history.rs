@@ -10,9 +10,11 @@ mod fixes;
 mod messages;
 mod outages;
 pub mod relatives;
+mod reopenings;
 pub(crate) mod wording;
 
 pub(crate) use self::outages::number_outages;
+pub use self::reopenings::StateChange;
 use crate::{formats::text::clean, incidents::evidence::redaction, masking, shares::AnyIncident};
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -34,6 +36,8 @@ pub struct Sources<'a> {
     pub report: Option<&'a AIInsight>,
     pub insights: Vec<&'a AIInsight>,
     pub audit: Vec<&'a AuditEvent>,
+    /// For a share, the closings and reopenings of the whole incident.
+    pub state_changes: Vec<StateChange>,
     /// Oldest first, with those of the members and of the joined incidents.
     pub plans: Vec<&'a RemediationPlan>,
     pub requests: Vec<&'a ApprovalRequest>,
@@ -63,6 +67,7 @@ pub fn events(sources: &Sources<'_>) -> Vec<IncidentEvent> {
         fixes::add_plan(&mut draft, plan, &sources.requests);
     }
     outages::add_recoveries(&mut draft, &incident);
+    reopenings::add(&mut draft, &incident, &sources.state_changes);
     actions::add_own(&mut draft, &incident, &sources.audit);
     for (joined, audit) in &sources.joined {
         actions::add_joined(&mut draft, &joined.typed(joined.created()), audit);
@@ -123,6 +128,7 @@ impl<'a> Sources<'a> {
             report: None,
             insights: Vec::new(),
             audit: Vec::new(),
+            state_changes: Vec::new(),
             plans: Vec::new(),
             requests: Vec::new(),
             joined: Vec::new(),

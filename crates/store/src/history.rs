@@ -7,7 +7,7 @@ use crate::{
 };
 use opsdeck_api::{ResourceRef, access::Scope};
 use opsdeck_domain::{
-    history::{Sources, relatives},
+    history::{Sources, StateChange, relatives},
     postmortem::tracker,
     shares::AnyIncident,
 };
@@ -60,6 +60,7 @@ pub fn sources<'a>(snapshot: &'a Snapshot, incident: AnyIncident<'a>, scope: Sco
         report,
         insights: of_incident(snapshot, namespace, name),
         audit,
+        state_changes: state_changes(snapshot, incident),
         plans,
         requests: of_incident(snapshot, namespace, name),
         joined: joined.into_iter().map(with_audit).collect(),
@@ -67,6 +68,16 @@ pub fn sources<'a>(snapshot: &'a Snapshot, incident: AnyIncident<'a>, scope: Sco
         tracker_issue: incident.source_issue().and_then(tracker::of_incident),
         ..Sources::new(incident, scope)
     }
+}
+
+/// Returns nothing for an incident with an Issue of its own.
+fn state_changes(snapshot: &Snapshot, incident: AnyIncident<'_>) -> Vec<StateChange> {
+    let (None, Some((namespace, name))) = (incident.source_issue(), snapshot.root_of_share(incident.name())) else {
+        return Vec::new();
+    };
+    let whole = snapshot.with_scope(Scope::Cluster);
+    let events = of_incident(&whole, namespace, name);
+    events.into_iter().filter_map(StateChange::of).collect()
 }
 
 /// Returns the shared incidents and the shares with this UID.

@@ -165,7 +165,7 @@ async fn share_recovers_before_other_teams() {
     wait_until("the team has recovered", async || preview.members(TEAM)["down"] == 0).await;
     assert_eq!(preview.members(ADMIN)["down"], 2);
     let summary = preview.incident(TEAM)["causeSummary"].take();
-    assert_eq!(summary, "The affected workloads have recovered.");
+    assert_eq!(summary, "These workloads failed after a change.");
     assert_eq!(preview.incident(ADMIN)["description"], "logship 2.0 broke 4 workloads");
 }
 

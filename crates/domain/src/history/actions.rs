@@ -285,7 +285,7 @@ fn add_with_words(
 }
 
 /// Takes the fraction of the second from the name, `audit-<nanoseconds>-<suffix>`.
-fn time(event: &AuditEvent) -> Timestamp {
+pub(super) fn time(event: &AuditEvent) -> Timestamp {
     let stored = event.spec.timestamp.as_ref().and_then(|text| text.parse());
     let at = stored.unwrap_or_else(|| event.created_or_zero());
     let nanoseconds = event

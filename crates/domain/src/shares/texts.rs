@@ -31,7 +31,7 @@ pub(super) fn explanation(members: &[IncidentMember]) -> Phrase {
         return match host {
             Some(host) => phrase!("The calls of {name} to {host} failed, according to its own log."),
             None if is_outside => phrase!("A problem outside the namespace {namespace} affected these workloads."),
-            None => phrase!("The affected workloads have recovered."),
+            None => phrase!("These workloads failed after a change."),
         };
     }
     if let Some(detail) = &speaker.detail {

@@ -106,6 +106,34 @@ async fn resolved_share_claims_no_recovery() {
 }
 
 #[tokio::test]
+async fn share_keeps_a_resolution_after_the_reopening() {
+    let preview = Preview::with_fixes().await;
+    let whole = preview.incident(ADMIN);
+    let note = r#"{"resolution": "inbox can wait", "reason": "inbox cannot wait"}"#;
+    for verb in ["/resolve", "/reopen", "/resolve"] {
+        assert_eq!(preview.send(ADMIN, "POST", &route(&whole, verb), note).status, 200);
+    }
+    let path = route(&preview.incident(TEAM), "/events") + "&pageSize=100";
+    let changes = || {
+        let events = preview.get(TEAM, &path).body;
+        assert_only_own("events", &events.to_string());
+        let lines = items(&events).iter().map(|event| text(&event["text"]).to_owned());
+        lines
+            .filter(|line| line.ends_with("by another team"))
+            .collect::<Vec<_>>()
+    };
+    wait_until("the audit events are stored", async || changes().len() == 3).await;
+    assert_eq!(
+        changes(),
+        [
+            "Resolved by another team",
+            "Reopened by another team",
+            "Resolved by another team"
+        ]
+    );
+}
+
+#[tokio::test]
 async fn team_gets_its_own_post_mortem() {
     let preview = Preview::start().await;
     let path = route(&preview.incident(ADMIN), "/resolve");
