@@ -131,5 +131,5 @@ def test_release_survives_uninstall_of_another(release, slack):
     run("kubectl auth can-i watch pods --all-namespaces --as system:serviceaccount:second:opsdeck")
     run("kubectl run late --image localhost/missing:1 --image-pull-policy Never")
     wait_for(lambda: ("Pod/late", "ImageNotFound") in browser.open_incidents("default"), True)
-    wait_for(lambda: any("Pod/late" in text and "test-node" in text for text in slack.messages), True)
+    wait_for(lambda: any("opened: late: " in text and "test-node" in text for text in slack.messages), True)
     assert "secret-path" not in second.logs()
