@@ -17,11 +17,18 @@ from simulation import Simulation, Usage
 
 FAILING_WORKLOADS = 20
 FAILED_PULLS = 5
-FAILED_DEPLOYS = 5
+# One for each second between two rounds of logs.
+FAILED_DEPLOYS = 10
 # Each fault takes a team of its own, and routine work needs the others.
 MIN_PODS = 600
 # The runs of a stage are side by side. Those that measure mainly time have a stage of their own.
-STAGES = ["logs-10000,prometheus-10000", "cpu-1000,cpu-10000,logs-20000", "ingress-10000", "limit-150000", "diagnose"]
+STAGES = [
+    "logs-10000,prometheus-10000",
+    "cpu-1000,cpu-10000,logs-20000",
+    "ingress-10000,deploys-10000",
+    "limit-150000",
+    "diagnose",
+]
 
 
 @dataclass
@@ -63,8 +70,9 @@ def failed_requests(cluster: Simulation, apps: list[str]) -> Figures:
 
 def failed_deploys(cluster: Simulation) -> Figures:
     delays = []
-    for _ in range(FAILED_DEPLOYS):
-        cluster.run(7, cluster.elections)
+    for number in range(FAILED_DEPLOYS):
+        # A deploy is noticed in a round, so after equal pauses all would start at the same point of one.
+        cluster.run(2 + number, cluster.elections)
         delays.append(cluster.fail_deploy())
     return noticed("Failing deploys", delays)
 
@@ -105,7 +113,12 @@ def logs(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
         figures = rest_and_deploys(cluster, seconds)
         # Logs are read in turns, so workloads of the same name would all show one moment of a pass.
         figures |= failed_requests(cluster, APPS)
-        return figures | failed_deploys(cluster) | failed_pulls(cluster) | memory(cluster)
+        return figures | failed_pulls(cluster) | memory(cluster)
+
+
+def deploys(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
+    with cluster.serve(binary):
+        return rest_and_deploys(cluster, seconds) | failed_deploys(cluster)
 
 
 def ingress(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
@@ -130,6 +143,7 @@ def limit(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
 RUNS: dict[str, Callable[[Simulation, str, Seconds], Figures]] = {
     "cpu": cpu,
     "logs": logs,
+    "deploys": deploys,
     "ingress": ingress,
     "prometheus": prometheus,
     "limit": limit,

@@ -204,7 +204,8 @@ class Simulation:
             if not waiting:
                 break
             # The requests are spread evenly, and stay below the server's rate limit.
-            for namespace in list(delays)[second % NOTICE_POLL_SECONDS :: NOTICE_POLL_SECONDS]:
+            step = min(NOTICE_POLL_SECONDS, len(delays))
+            for namespace in list(delays)[second % step :: step]:
                 if namespace in waiting and self.has_problem(namespace):
                     delays[namespace] = time.time() - started
         return list(delays.values())

@@ -60,7 +60,9 @@ class Instance:
         return instance.get("status", {})
 
     def conditions(self, member="status"):
-        return {condition["type"]: condition[member] for condition in self.status().get("conditions", [])}
+        """Leaves out the conditions in which Opsdeck stores data, such as opsdeck.io/Phrases."""
+        conditions = self.status().get("conditions", [])
+        return {it["type"]: it[member] for it in conditions if not it["type"].startswith("opsdeck.io/")}
 
     def pods(self):
         return set(run(f"kubectl -n {NAMESPACE} get pods -l app.kubernetes.io/instance={self.name} -o name").split())
