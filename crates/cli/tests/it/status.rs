@@ -106,9 +106,10 @@ impl Test {
 
         let arguments = json!({"problem": name, "namespace": "shop"});
         let problem = call(&self.world.app, VIEWER, "get_problem", &arguments).await.unwrap();
+        let until = if status.closed_early { &None } else { &status.ended_at };
         assert_eq!(
             json!([problem["stage"], problem["since"], problem["until"]]),
-            json!([status.stage, status.began_at, status.ended_at])
+            json!([status.stage, status.began_at, until])
         );
 
         let progress = self.api(&format!("/incidents/{name}/notifications")).await;
@@ -120,12 +121,20 @@ impl Test {
         }
 
         let length = (status.duration_seconds).map(|seconds| duration::format(SignedDuration::from_secs(seconds)));
+        let length = if status.problem_persists {
+            Some(String::new())
+        } else {
+            length
+        };
+        // A message and a post-mortem are written at the resolution, before a later recovery.
+        let is_verified = incident.ending.is_some_and(|ending| ending.is_verified());
+        let is_length = |text: &String| Some(text) == length.as_ref() || (text.is_empty() && !is_verified);
         for (_, message) in self.world.messages.iter().filter(|(about, _)| about == name) {
             let Subject::Incident(event, facts) = &message.subject else {
                 panic!("not about an incident: {message:?}");
             };
             if *event == EventKind::Resolved {
-                assert_eq!(Some(&facts.outage), length.as_ref());
+                assert!(is_length(&facts.outage), "{message:?} {length:?}");
             }
             // A fix can succeed in an incident that a person keeps open.
             let is_over = status.ended_at.is_some() || *event == EventKind::FixSucceeded;
@@ -139,7 +148,13 @@ impl Test {
             .plan_in(&[FixState::Applying, FixState::Verifying, FixState::Undoing])
             .is_some();
         if status.stage == Stage::Resolved && !is_fix_running {
-            assert_eq!(Some(postmortem.unwrap().status.clone().unwrap().duration), length);
+            let written = postmortem.unwrap().status.clone().unwrap();
+            assert!(is_length(&written.duration), "{written:?} {length:?}");
+            assert_eq!(
+                written.duration.is_empty(),
+                written.summary.contains("had not ended"),
+                "{written:?}"
+            );
         }
     }
 
@@ -209,7 +224,9 @@ impl Test {
         let have_run = fixes.iter().filter(|fix| fix.started_at.is_some());
         assert_eq!(summary["totalRemediations"], have_run.count());
 
-        let resolved = incidents.iter().filter(|it| it.status.stage == Stage::Resolved);
+        let resolved = incidents
+            .iter()
+            .filter(|it| it.status.stage == Stage::Resolved && !it.status.closed_early);
         let lengths: Vec<_> = resolved.filter_map(|it| it.status.duration_seconds).collect();
         let total = lengths.iter().sum::<i64>() as f64;
         let days = self.api("/analytics/mttr").await;

@@ -57,10 +57,12 @@ impl Case {
     }
 
     async fn approve(&self) {
-        let approval = self.wait_for_fix("WaitingForApproval").await["approval"].take();
-        let vote = [json!({"namespace": "travel", "name": approval["name"], "planHash": approval["planHash"]})];
-        // The request is stored a moment after its fix.
-        let is_approved = async || self.preview.approve(ADMIN, &vote).body["metadata"]["succeeded"] == 1;
+        // The request is stored a moment after its fix, and a resolution withdraws a fix a moment later.
+        let is_approved = async || {
+            let approval = self.wait_for_fix("WaitingForApproval").await["approval"].take();
+            let vote = [json!({"namespace": "travel", "name": approval["name"], "planHash": approval["planHash"]})];
+            self.preview.approve(ADMIN, &vote).body["metadata"]["succeeded"] == 1
+        };
         wait_until("the vote counts", is_approved).await;
     }
 }

@@ -1,5 +1,6 @@
 # The channel `high` gets no critical incident, so it learns nothing of the database. Its alert
-# outlasts the join and the acknowledgement of the root, and returns after a resolve in the pager.
+# outlasts the join and the acknowledgement of the root's owner, and returns after a resolve in the
+# pager.
 start:
   - node: node-1
   - deployment: data/postgres
@@ -16,7 +17,7 @@ at 5s:
 at 40s:
   - {crash: data/postgres, lines: ["panic: the disk is read-only"]}
 at 1m:
-  - {person: data/postgres, does: acknowledge}
+  - {person: data/postgres, does: acknowledge, rights: data, commenter: true}
 at 1m20s:
   - {in-pager: shop/cart, channel: high, does: resolve}
 end: 16m20s
