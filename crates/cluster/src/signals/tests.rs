@@ -219,7 +219,7 @@ async fn server_reads_all_within_its_rate() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn errors_of_a_short_read_are_counted_in_the_same_round() {
+async fn full_read_follows_in_same_round() {
     let mut lab = Lab::new(200, SERVER, with_logs);
     let counts = lab.sample().await.log_counts;
     assert_eq!(lab.requests("tailLines=200&").len(), 40);

@@ -57,7 +57,7 @@ impl Case {
     }
 
     async fn approve(&self) {
-        // The request is stored a moment after its fix, and a resolution withdraws a fix a moment later.
+        // The request can still be missing, or its fix about to be withdrawn, so each try reads it.
         let is_approved = async || {
             let approval = self.wait_for_fix("WaitingForApproval").await["approval"].take();
             let vote = [json!({"namespace": "travel", "name": approval["name"], "planHash": approval["planHash"]})];

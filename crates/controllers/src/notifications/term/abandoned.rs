@@ -79,8 +79,8 @@ impl Term<'_> {
         }
     }
 
-    /// The holders know a decision to end an alert even if its write fails. The Issue then still has
-    /// the alert, so a relapse would count on one that is resolved, and not page.
+    /// The holders drop an alert even if the write of its end fails. The Issue then still has it,
+    /// so after a resolve here, a relapse would count on that alert and page late.
     fn keys_of_unwritten_records(&self, snapshot: &Snapshot) -> BTreeSet<String> {
         let stored =
             (self.memories.keys()).filter(|(namespace, name)| snapshot.get::<Issue>(namespace, name).is_some());

@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn busy_team_loses_only_its_own_middle_entries() {
+    fn busy_team_displaces_no_other() {
         let mut history = TeamHistory::default();
         history.add(member("ana", ["shop".into()]), false, noon());
         history.add(None, false, noon());

@@ -152,7 +152,7 @@ fn note_of_person_reopens_nothing() {
 }
 
 #[test]
-fn note_of_person_does_not_change_the_repair_time() {
+fn any_note_keeps_repair_time() {
     for note in NOTES {
         let mut outage = Outage::new();
         outage.apply(outage.decide(&Triage::Resolve(note.into())));
