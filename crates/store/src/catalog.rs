@@ -1,6 +1,7 @@
 //! In-memory index of all objects: typed rows, filters, revisions and a change feed. Independent of
 //! HTTP and of the source.
 
+mod block;
 mod context;
 mod dependencies;
 mod feed;
@@ -10,10 +11,10 @@ mod incidents;
 mod index;
 mod order;
 pub mod project;
-mod read_ahead;
 mod restriction;
 mod room;
 mod row;
+mod runs;
 mod select;
 mod shares;
 mod snapshot;
@@ -22,6 +23,7 @@ mod table;
 mod tables;
 #[cfg(test)]
 mod tests;
+mod trigrams;
 mod writer;
 
 pub use context::Context;

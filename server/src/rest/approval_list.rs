@@ -14,10 +14,11 @@ use opsdeck_domain::{
     approvals::approver,
     fixes::{Plan, approval::plan_of},
     shares::AnyIncident,
+    storage::object::is_managed,
 };
-use opsdeck_resources::{ApprovalRequest, Issue, Severity, Typed as _};
+use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Severity, Typed as _};
 use opsdeck_store::{
-    catalog::{Row, RowKey, Selection, Snapshot, Sort},
+    catalog::{Page, Row, RowKey, Selection, Snapshot, Sort},
     json,
 };
 use serde::Deserialize;
@@ -61,10 +62,11 @@ impl ApiRequest {
             waiting.extend(snapshot.table::<ApprovalRequest>().matching(&selection));
         }
         let mut approvable: BTreeSet<&RowKey> = BTreeSet::new();
-        if let Some(is_wanted) = is_approvable {
+        if is_approvable.is_some() {
             approvable.extend(waiting.iter().filter(|row| self.can_approve(row)).map(|row| row.key()));
-            waiting.retain(|row| approvable.contains(row.key()) == is_wanted);
         }
+        let waiting_count = waiting.len();
+        waiting.retain(|row| is_approvable.is_none_or(|it| it == approvable.contains(row.key())));
         let mut incidents: BTreeMap<&RowKey, Option<AnyIncident<'_>>> = BTreeMap::new();
         if self.is_grouped() || selection.sort == Sort::Urgency {
             incidents.extend(
@@ -85,16 +87,25 @@ impl ApiRequest {
             Some(rows) => request.group_item(snapshot, rows, &plans),
             None => request.approval_item(snapshot, row, &plans),
         };
-        let mut rows = self
-            .sorted_page::<ApprovalRequest>(snapshot, selection, (1, usize::MAX), &|row| render(self, snapshot, row))?
-            .rows;
+        // Only waiting requests are left out or moved, so no later row can get onto the page.
+        let (page, size) = self.wanted_page();
+        let first_rows = (1, page.saturating_mul(size).saturating_add(waiting_count));
+        let selection = (selection.clone()).filter("waiting", (is_approvable == Some(true)).then_some("true"));
+        let Page { total, mut rows } = self.sorted_page::<ApprovalRequest>(
+            snapshot,
+            &selection,
+            first_rows,
+            &|row| self.has_sorted_item(row) || can_have_fix_or_group(&row.object),
+            &|row| render(self, snapshot, row),
+        )?;
+        let total = total - (waiting_count - waiting.len()) - followers.len();
         rows.retain(|row| {
             !followers.contains(row.key()) && is_approvable.is_none_or(|it| it == approvable.contains(row.key()))
         });
         if selection.sort == Sort::Urgency {
             rows.sort_by_cached_key(|row| incidents.get(row.key()).map_or(usize::MAX, |issue| rank(*issue)));
         }
-        self.respond_with_rows(snapshot, &rows, render)
+        self.respond_with_rows(snapshot, (total, &rows), render)
     }
 
     fn can_approve(&self, row: &Request) -> bool {
@@ -130,6 +141,10 @@ impl ApiRequest {
         let first = items.into_iter().next().unwrap_or_default();
         json::to_masked_bytes(&ApprovalItem { group, ..first }).into()
     }
+}
+
+fn can_have_fix_or_group(request: &ApprovalRequest) -> bool {
+    is_managed(request) || request.current_state() == ApprovalState::Pending
 }
 
 /// Returns the position of an incident's severity, from the most severe.

@@ -48,26 +48,25 @@ impl ApiRequest {
         let complete = &|item: Bytes| self.with_shown_values(Kind::Issue, &fields, &item);
         let language = &format!("{:?}", self.language());
         let stored = SortSource {
-            item: &|row| self.sorted_incident(snapshot, IncidentRow::Stored(row)),
+            can_differ: &|row| self.has_translated_title(IncidentRow::Stored(row)),
+            item: &|row| self.incident_item(snapshot, IncidentRow::Stored(row)),
             complete,
             language,
         };
         let shares = SortSource {
-            item: &|row| self.sorted_incident(snapshot, IncidentRow::Share(row)),
+            can_differ: &|row| self.has_translated_title(IncidentRow::Share(row)),
+            item: &|row| self.incident_item(snapshot, IncidentRow::Share(row)),
             complete,
             language,
         };
         Ok(incidents.page(selection, page, (&stored, &shares))?)
     }
 
-    /// Returns the item by which a row is sorted. Translating an item takes 15 times as long as
-    /// sorting it, and the dashboard itself translates most titles.
-    fn sorted_incident(&self, snapshot: &Snapshot, row: IncidentRow<'_>) -> Bytes {
+    /// Returns whether a row is sorted by its translated item. Translating an item takes 15 times as
+    /// long as sorting it, and the dashboard itself translates most titles.
+    fn has_translated_title(&self, row: IncidentRow<'_>) -> bool {
         let incident = row.incident();
-        if self.wants_portuguese() && incident.cause().is_some() && cause_in_title(incident).is_none() {
-            return self.incident_item(snapshot, row);
-        }
-        row.item().clone()
+        self.wants_portuguese() && incident.cause().is_some() && cause_in_title(incident).is_none()
     }
 }
 

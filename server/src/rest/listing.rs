@@ -94,9 +94,13 @@ impl ApiRequest {
     }
 
     fn list_selected<K: Indexed>(&self, snapshot: &Snapshot, selection: &Selection) -> Result<Response, Error> {
-        let page = self.sorted_page::<K>(snapshot, selection, self.wanted_page(), &|row| {
-            self.sorted_item(snapshot, row)
-        })?;
+        let page = self.sorted_page::<K>(
+            snapshot,
+            selection,
+            self.wanted_page(),
+            &|row| self.has_sorted_item(row),
+            &|row| self.sorted_item(snapshot, row),
+        )?;
         let is_rendered = self.translates(K::KIND) || page.rows.iter().any(|row| part_of(row).is_some());
         let rows: Vec<_> = page.rows.iter().map(|row| (row.key(), &row.item)).collect();
         let read = |request: &Self, snapshot: &Snapshot, namespace: &str, name: &str| {
@@ -131,16 +135,17 @@ impl ApiRequest {
         Ok(json_bytes(body))
     }
 
-    /// Responds with the requested page of the rows, or with all of them as a file.
+    /// Responds with the requested page of the rows, or with all of them as a file. Those after
+    /// the page can be missing.
     pub(super) fn respond_with_rows<K: Indexed>(
         &self,
         snapshot: &Snapshot,
-        rows: &[Arc<Row<K>>],
+        (total, rows): (usize, &[Arc<Row<K>>]),
         render: impl Fn(&Self, &Snapshot, &Row<K>) -> Bytes + Send + Sync + 'static,
     ) -> Result<Response, Error> {
         let (page, size) = self.wanted_page();
         let shown = rows.iter().skip((page - 1).saturating_mul(size)).take(size);
-        self.respond_with_items(snapshot, K::info(), rows.len(), Items::new(shown, render))
+        self.respond_with_items(snapshot, K::info(), total, Items::new(shown, render))
     }
 
     fn respond_with_items(

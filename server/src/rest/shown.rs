@@ -1,6 +1,6 @@
 //! Sorts and filters lists by what the dashboard shows, where that is no member of the items.
 
-use super::{Error, incidents::cause_in_title, request::ApiRequest};
+use super::{Error, incidents::cause_in_title, parts::part_of, request::ApiRequest};
 use bytes::Bytes;
 use opsdeck_api::{
     incident::NUMBER_PREFIX,
@@ -26,12 +26,14 @@ use std::{borrow::Cow, collections::BTreeSet};
 type Names = BTreeSet<String>;
 
 impl ApiRequest {
-    /// Returns a page with a size, in the requested order. `render` returns the item of a row.
+    /// Returns a page with a size, in the requested order. `render` returns the item of a row for
+    /// which `can_differ` is true. See [`SortSource`].
     pub(super) fn sorted_page<K: Indexed>(
         &self,
         snapshot: &Snapshot,
         selection: &Selection,
         (page, size): (usize, usize),
+        can_differ: &dyn Fn(&Row<K>) -> bool,
         render: &dyn Fn(&Row<K>) -> Bytes,
     ) -> Result<Page<K>, Error> {
         let (table, fields) = (snapshot.table::<K>(), selection.sort.shown_fields());
@@ -39,6 +41,7 @@ impl ApiRequest {
             return Ok(table.page(selection, page, size)?);
         }
         let source = SortSource {
+            can_differ,
             item: render,
             complete: &|item| self.with_shown_values(K::KIND, &fields, &item),
             language: &format!("{:?}", self.language()),
@@ -53,6 +56,11 @@ impl ApiRequest {
             return self.listed_item(snapshot, row);
         }
         self.with_incident_of_part(snapshot, row, row.item.clone())
+    }
+
+    /// Returns whether [`Self::sorted_item`] can return another item than the row's own.
+    pub(super) fn has_sorted_item<K: Indexed>(&self, row: &Row<K>) -> bool {
+        (K::KIND != Kind::AuditEvent && self.translates(K::KIND)) || part_of(row).is_some()
     }
 
     pub(super) fn with_shown_values(&self, kind: Kind, fields: &[&str], item: &[u8]) -> Bytes {
@@ -135,7 +143,10 @@ impl ApiRequest {
         let is_wanted = |name: &str| names.contains(&name.to_lowercase());
         let language = self.language();
         let mut found = BTreeSet::new();
-        for incident in snapshot.incidents().iter().map(IncidentRow::incident) {
+        for incident in candidates_called(snapshot, &names, language)
+            .into_iter()
+            .map(IncidentRow::incident)
+        {
             let title: &str = incident.description();
             let translated = (title.split_once(": "))
                 .and_then(|(workload, cause)| Some(format!("{workload}: {}", language.translation(cause)?)));
@@ -156,6 +167,21 @@ impl ApiRequest {
         }
         found
     }
+}
+
+/// Returns at least the incidents that have one of these names. The search text has all of them,
+/// apart from translations and the workloads of shared incidents.
+fn candidates_called<'a>(snapshot: &'a Snapshot, names: &Names, language: Language) -> Vec<IncidentRow<'a>> {
+    let incidents = snapshot.incidents();
+    if language != Language::English {
+        return incidents.iter().collect();
+    }
+    // A hyphen can join a number and a namespace.
+    let searches = names
+        .iter()
+        .map(|name| Selection::default().search(&name.replace('-', " ")));
+    let found = searches.flat_map(|search| incidents.matching(&search));
+    found.chain(incidents.marked(&[Mark::AboutOthers])).collect()
 }
 
 /// Returns the search text of an incident, with its title in the language of the page.

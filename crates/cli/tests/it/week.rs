@@ -12,7 +12,7 @@ use opsdeck_testkit::{
     receivers::{Receiver, Vendor},
 };
 use serde_json::{Value, json};
-use std::{borrow::Cow, sync::Arc};
+use std::sync::Arc;
 
 pub(crate) fn postmortem() -> Value {
     let resource = json!({"kind": "Deployment", "name": "api", "namespace": "shop"});
@@ -82,7 +82,7 @@ fn review_adds_up_to_the_weekly_figures() {
     let review = |owners: &[String], days| {
         let incidents = issues.iter().map(|issue| {
             let certainty = (issue.metadata.name.as_deref() == Some("day")).then_some(Certainty::Unknown);
-            let facts = Cow::Owned(Arc::new(analytics::IncidentFacts::of(issue.into(), certainty)));
+            let facts = analytics::Reported::Computed(analytics::IncidentFacts::of(issue.into(), certainty).into());
             analytics::ReportedIncident {
                 incident: issue.into(),
                 facts,

@@ -8,7 +8,7 @@ use opsdeck_domain::maintenance::retention::{
     forecast::{Fill, Stock, change_room, object_room},
     usage::SAMPLE_SIZE,
 };
-use opsdeck_resources::{AIInsight, Anomaly, ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan, Typed};
+use opsdeck_resources::{AIInsight, Anomaly, ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan};
 use opsdeck_store::catalog::{Indexed, Snapshot};
 
 /// Returns None without a memory limit. The result is about all namespaces.
@@ -54,9 +54,10 @@ fn stock<K: Indexed>(snapshot: &Snapshot, kept_for: Option<SignedDuration>) -> S
     let sample = snapshot.table::<K>().sample(SAMPLE_SIZE);
     let sizes = Vec::from_iter(sample.map(|row| snapshot.memory_of(&K::into_object(row.object.clone()))));
     let bytes = (sizes.iter().sum::<usize>() / sizes.len().max(1)) as u64;
-    let times = snapshot.objects::<K>().filter_map(Typed::created);
+    let rows = snapshot.table::<K>().sample_by_age().into_iter();
+    let items = rows.filter_map(|(row, count)| Some((row.object.created()?, bytes * count as u64)));
     Stock {
-        items: times.map(|time| (time, bytes)).collect(),
+        items: items.collect(),
         kept_for,
     }
 }

@@ -8,9 +8,11 @@ mod facts;
 #[cfg(test)]
 mod generators;
 mod mean_times;
+mod other_facts;
 mod period;
 mod plan_facts;
 mod remediation;
+mod reported;
 mod review;
 mod runbooks;
 mod summary;
@@ -21,11 +23,13 @@ mod week;
 pub use capacity::{DEFAULT_CAPACITY_DAYS, capacity};
 pub use compliance::{ComplianceObjects, DEFAULT_COMPLIANCE_DAYS, compliance};
 pub use cost::{DEFAULT_COST_DAYS, cost, next_change_of_cost};
-pub use facts::{FollowUpFacts, IncidentFacts, ReportedIncident};
+pub use facts::{IncidentFacts, ReportedIncident};
 pub use mean_times::{mttd, mttr};
+pub use other_facts::{ApprovalFacts, AuditFacts, PostMortemFacts};
 pub use period::Period;
 pub use plan_facts::{PlanFacts, ReportedPlan};
 pub use remediation::remediation_stats;
+pub use reported::{HasOrigin, Origin, Reported};
 pub use review::{ReviewObjects, deploys, review};
 pub use runbooks::{fix_stats, runbook_stats};
 pub use summary::{SummaryObjects, summary};
@@ -33,8 +37,11 @@ pub use top_resources::top_resources;
 pub use trends::{Bucket, trends};
 pub use week::{describe_week, week};
 
-use crate::shares::AnyIncident;
-use jiff::{Timestamp, civil::Date, tz::TimeZone};
+use jiff::{
+    Timestamp,
+    civil::Date,
+    tz::{Offset, TimeZone},
+};
 use opsdeck_api::Number;
 use opsdeck_resources::{Address, Typed};
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,7 +81,10 @@ fn elapsed(from: Timestamp, to: Timestamp) -> i128 {
 }
 
 fn increment(counts: &mut BTreeMap<String, u64>, word: &str) {
-    *entry(counts, word) += 1;
+    match counts.get_mut(word) {
+        Some(count) => *count += 1,
+        None => *entry(counts, word) = 1,
+    }
 }
 
 /// Returns the entry of a map without cloning an existing key.
@@ -89,12 +99,10 @@ fn entry<'m, V: Default>(map: &'m mut BTreeMap<String, V>, word: &str) -> &'m mu
 
 impl Scope {
     fn day(&self, at: Timestamp) -> Date {
-        at.to_zoned(self.time_zone.clone().unwrap_or(TimeZone::UTC)).date()
-    }
-
-    /// Matches namespace and time.
-    fn matches(&self, object: &impl Typed) -> bool {
-        self.has_time(object.created_or_zero()) && self.has_namespace(object)
+        match &self.time_zone {
+            Some(zone) => zone.to_datetime(at).date(),
+            None => Offset::UTC.to_datetime(at).date(),
+        }
     }
 
     fn has_time(&self, at: Timestamp) -> bool {
@@ -103,43 +111,36 @@ impl Scope {
 
     /// An empty list of owners selects all.
     fn has_owner(&self, wanted: &[String], incident: &ReportedIncident<'_>) -> bool {
-        incident.facts.has_owner(wanted)
-            || self
-                .shown
-                .iter()
-                .any(|it| it.of_owners.contains(&incident.incident.address()))
+        let shown = self.shown.as_ref().zip(incident.origin().address.as_deref());
+        incident.facts.has_owner(wanted) || shown.is_some_and(|(shown, address)| shown.of_owners.contains(address))
     }
 
-    /// Matches the namespace only.
-    fn has_namespace(&self, object: &impl Typed) -> bool {
-        self.namespaces.is_empty() || self.selects(object.namespace(), || object.address())
+    /// Matches the namespace only. `address` is that of an object that can be in [`Shown`].
+    fn has_namespace(&self, namespace: &str, address: Option<&Address>) -> bool {
+        let shown = self.shown.as_ref().zip(address);
+        self.namespaces.is_empty()
+            || self.namespaces.contains(namespace)
+            || shown.is_some_and(|(shown, address)| shown.in_namespaces.contains(address))
     }
 
-    fn has_namespace_of(&self, incident: AnyIncident<'_>) -> bool {
-        self.namespaces.is_empty() || self.selects(incident.namespace(), || incident.address())
+    fn has_namespace_of(&self, reported: &impl HasOrigin) -> bool {
+        let origin = reported.origin();
+        self.namespaces.is_empty() || self.has_namespace(&origin.namespace, origin.address.as_deref())
     }
 
-    fn selects(&self, namespace: &str, address: impl Fn() -> Address) -> bool {
-        let is_shown = |shown: &Shown| !shown.in_namespaces.is_empty() && shown.in_namespaces.contains(&address());
-        self.namespaces.contains(namespace) || self.shown.as_ref().is_some_and(is_shown)
+    /// Matches namespace and time.
+    fn matches(&self, reported: &impl HasOrigin) -> bool {
+        self.has_time(reported.origin().created) && self.has_namespace_of(reported)
     }
 
-    /// Returns the incidents that match the namespace, of any time.
-    fn incidents<'a>(
-        &self,
-        all: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
-    ) -> impl Iterator<Item = ReportedIncident<'a>> {
-        let all = all.into_iter().map(Into::into);
-        all.filter(move |reported: &ReportedIncident<'a>| self.has_namespace_of(reported.incident))
+    /// Returns the facts that match the namespace, of any time.
+    fn of_any_time<R: HasOrigin>(&self, all: impl IntoIterator<Item: Into<R>>) -> impl Iterator<Item = R> {
+        all.into_iter().map(Into::into).filter(|it| self.has_namespace_of(it))
     }
 
-    /// Returns the incidents that match namespace and time.
-    fn select_incidents<'a>(
-        &self,
-        all: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
-    ) -> impl Iterator<Item = ReportedIncident<'a>> {
-        self.incidents(all)
-            .filter(|reported| self.has_time(reported.facts.created))
+    /// Returns the facts that match namespace and time.
+    fn select<R: HasOrigin>(&self, all: impl IntoIterator<Item: Into<R>>) -> impl Iterator<Item = R> {
+        all.into_iter().map(Into::into).filter(|it| self.matches(it))
     }
 
     /// Returns the plans that match namespace and time, unless they were only proposed.
@@ -147,19 +148,15 @@ impl Scope {
         &self,
         all: impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
     ) -> impl Iterator<Item = ReportedPlan<'a>> {
-        all.into_iter().map(Into::into).filter(|ReportedPlan { plan, facts }| {
-            !facts.is_only_proposed && self.has_time(facts.created) && self.has_namespace(*plan)
-        })
-    }
-
-    /// Returns the objects that match namespace and time.
-    fn select<'a, K: Typed>(&self, objects: impl IntoIterator<Item = &'a K>) -> impl Iterator<Item = &'a K> {
-        objects.into_iter().filter(move |object| self.matches(*object))
+        self.select::<ReportedPlan<'a>>(all)
+            .filter(|facts| !facts.is_only_proposed)
     }
 
     /// Returns the objects that match the namespace, of any time.
     fn in_namespaces<'a, K: Typed>(&self, objects: impl IntoIterator<Item = &'a K>) -> impl Iterator<Item = &'a K> {
-        objects.into_iter().filter(move |object| self.has_namespace(*object))
+        objects
+            .into_iter()
+            .filter(move |object| self.has_namespace(object.namespace(), None))
     }
 }
 
@@ -197,6 +194,7 @@ impl Mean {
 #[cfg(test)]
 mod tests {
     use super::{Mean, Scope, generators};
+    use crate::views::analytics::Origin;
     use opsdeck_api::Number;
     use opsdeck_testkit::fixtures::{at, incident};
     use proptest::prelude::*;
@@ -204,7 +202,7 @@ mod tests {
     #[test]
     fn scope_includes_both_ends() {
         let scope = generators::between(Some(at("2026-09-01T00:00:00Z")), Some(at("2026-09-02T00:00:00Z")));
-        let is_included = |created| scope.matches(&*incident().created(created));
+        let is_included = |created| scope.matches(&Origin::of(&*incident().created(created)));
         assert_eq!(
             [
                 "2026-08-31T23:59:59Z",
@@ -239,7 +237,7 @@ mod tests {
     proptest! {
         #[test]
         fn namespaces_partition_objects(issues in generators::incidents(), scope in generators::scopes()) {
-            let count = |scope: &Scope| issues.iter().filter(|issue| scope.matches(&***issue)).count();
+            let count = |scope: &Scope| issues.iter().filter(|issue| scope.matches(&Origin::of(&***issue))).count();
             let within = |namespaces: &[&str]| count(&Scope {
                 namespaces: namespaces.iter().map(|name| (*name).to_owned()).collect(),
                 ..scope.clone()

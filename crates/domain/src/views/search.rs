@@ -52,6 +52,20 @@ impl SearchQuery {
         by_words.into_iter().chain(self.rank_path(text)).min()
     }
 
+    /// Returns words that each text with a rank contains, separated by spaces.
+    pub fn required_words(&self) -> String {
+        match (self.path(), self.serial()) {
+            (Some((_, wanted)), _) => wanted.to_owned(),
+            (None, Some(serial)) => serial.to_string(),
+            (None, None) => self.words.join(" "),
+        }
+    }
+
+    /// Returns the number of a query such as `7` or `#7`.
+    fn serial(&self) -> Option<u32> {
+        self.text.trim_start_matches('#').parse().ok()
+    }
+
     /// Ranks a workload, a pod or a node.
     pub fn rank_resource(&self, kind: &str, namespace: &str, name: &str) -> Option<Rank> {
         match self.path() {
@@ -65,7 +79,7 @@ impl SearchQuery {
 
     /// Ranks an incident like [`Self::rank`]. Its number counts as its name, also as `7` or `#7`.
     pub fn rank_incident(&self, text: &str) -> Option<Rank> {
-        let serial = self.text.trim_start_matches('#').parse::<u32>().ok();
+        let serial = self.serial();
         let is_wanted = |line: &str| {
             let prefix = line.get(..NUMBER_PREFIX.len()).unwrap_or_default();
             let has_serial = || serial.is_some() && line.rsplit('-').next().and_then(|it| it.parse().ok()) == serial;
@@ -196,6 +210,26 @@ mod tests {
 
     fn rank(query: &str, text: &str) -> Option<Rank> {
         SearchQuery::parse(query).unwrap().rank(text)
+    }
+
+    #[test]
+    fn ranked_text_has_the_required_words() {
+        let text = "web-1\nshop\ndeployment/checkout\ninc-20260923-007\n";
+        for typed in [
+            "#7",
+            "007",
+            "shop/web",
+            "deploy/check",
+            "INC-20260923-007",
+            "Checkout  shop",
+        ] {
+            let query = SearchQuery::parse(typed).unwrap();
+            assert!(query.rank_incident(text).is_some(), "{typed}");
+            assert!(
+                query.required_words().split(' ').all(|word| text.contains(word)),
+                "{typed}"
+            );
+        }
     }
 
     #[test]

@@ -11,8 +11,9 @@ use opsdeck_resources::Object;
 use serde::Serialize;
 use serde_json::Value;
 
-/// The row itself, and its entries in the indexes of names, dependencies and claimed room.
-const ROW_BYTES: usize = 1024;
+/// The row itself, and its entries in the indexes of names, dependencies and claimed room, and in
+/// the forms of its block.
+const ROW_BYTES: usize = 1216;
 /// The entry of a row for one filter value, and its part of that value's bitmap.
 const FILTER_VALUE_BYTES: usize = 48;
 /// A `BTreeMap` allocates nodes for eleven entries. JSON does not tell a map from a struct, but no
@@ -67,9 +68,13 @@ fn resource_bytes<K: Project + Serialize>(object: &K, context: &Context<'_>) -> 
     let facts = match &projection.facts {
         Facts::Incident(facts) => facts.byte_count(),
         Facts::Plan(facts) => facts.byte_count(),
-        Facts::None | Facts::PostMortem(_) => 0,
+        Facts::PostMortem(facts) => size_of_val(&**facts),
+        Facts::Approval(facts) => size_of_val(&**facts),
+        Facts::Audit(facts) => size_of_val(&**facts),
+        Facts::None => 0,
     };
-    let row = projection.item.len() + projection.text.len() + filters + facts;
+    // The block of a row has a copy of its facts.
+    let row = projection.item.len() + projection.text.len() + filters + 2 * facts;
     if object.redacted().is_some() {
         ROW_BYTES + 2 * (parsed + row)
     } else if context.needs_redacted_row() {

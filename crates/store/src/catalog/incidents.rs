@@ -8,10 +8,10 @@ use super::{
 use bytes::Bytes;
 use opsdeck_domain::{
     shares::{AnyIncident, TeamShare},
-    views::analytics::ReportedIncident,
+    views::analytics::{HasOrigin as _, IncidentFacts, Reported, ReportedIncident},
 };
 use opsdeck_resources::Issue;
-use std::{borrow::Cow, iter, sync::Arc};
+use std::{cmp::Reverse, iter, sync::Arc};
 
 /// Has the queries of a [`Table`].
 #[derive(Clone, Copy, Debug)]
@@ -73,6 +73,28 @@ impl<'a> Incidents<'a> {
         merge(self.stored.marked(marks), self.shares.marked(marks))
     }
 
+    /// Returns all incidents for a report, newest first.
+    pub(super) fn reported(self) -> impl Iterator<Item = ReportedIncident<'a>> {
+        let read: fn(&Facts) -> Option<&IncidentFacts> = |facts| match facts {
+            Facts::Incident(facts) => Some(facts),
+            _ => None,
+        };
+        let stored = (self.stored.facts(read)).map(|(row, it, facts)| (row.key(), AnyIncident::Stored(it), facts));
+        let shares = (self.shares.facts(read)).map(|(row, it, facts)| (row.key(), AnyIncident::Share(it), facts));
+        let reported = |(key, incident, facts)| {
+            (
+                key,
+                ReportedIncident {
+                    incident,
+                    facts: Reported::Kept(facts),
+                },
+            )
+        };
+        // The key is in the row, so it is only read among incidents of the same time.
+        let position = |(key, it): &(&'a RowKey, ReportedIncident<'a>)| (Reverse(it.origin().created()), *key);
+        merge_by(stored.map(reported), shares.map(reported), position).map(|(_, reported)| reported)
+    }
+
     pub fn count(self, selection: &Selection) -> usize {
         self.stored.count(selection) + self.shares.count(selection)
     }
@@ -111,13 +133,24 @@ fn merge<'a>(
     stored: impl Iterator<Item = &'a Arc<Row<Issue>>>,
     shares: impl Iterator<Item = &'a Arc<Row<TeamShare>>>,
 ) -> impl Iterator<Item = IncidentRow<'a>> {
+    let stored = stored.map(|row| IncidentRow::Stored(row));
+    merge_by(stored, shares.map(|row| IncidentRow::Share(row)), |row| row.key())
+}
+
+fn merge_by<T, P: Ord>(
+    stored: impl Iterator<Item = T>,
+    shares: impl Iterator<Item = T>,
+    position: impl Fn(&T) -> P,
+) -> impl Iterator<Item = T> {
     let (mut stored, mut shares) = (stored.peekable(), shares.peekable());
-    iter::from_fn(
-        move || match shares.next_if(|share| stored.peek().is_none_or(|issue| share.key() < issue.key())) {
-            Some(share) => Some(IncidentRow::Share(share)),
-            None => Some(IncidentRow::Stored(stored.next()?)),
-        },
-    )
+    iter::from_fn(move || {
+        let is_next = |share: &T| stored.peek().is_none_or(|issue| position(share) < position(issue));
+        if shares.peek().is_some_and(is_next) {
+            shares.next()
+        } else {
+            stored.next()
+        }
+    })
 }
 
 // === impl IncidentRow ===
@@ -160,15 +193,6 @@ impl<'a> IncidentRow<'a> {
             Self::Stored(row) => row.text(),
             Self::Share(row) => row.text(),
         }
-    }
-
-    pub(super) fn reported(self) -> Option<ReportedIncident<'a>> {
-        let (Self::Stored(Row { facts, .. }) | Self::Share(Row { facts, .. })) = self;
-        let Facts::Incident(facts) = facts else { return None };
-        Some(ReportedIncident {
-            incident: self.incident(),
-            facts: Cow::Borrowed(facts),
-        })
     }
 }
 

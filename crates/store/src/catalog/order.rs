@@ -3,8 +3,10 @@
 //! Slots are numbers that grow in list order, newest first. A bitmap of slots is therefore a sorted
 //! list of rows, intersections keep the order, and totals are bit counts.
 
-use super::read_ahead::read_ahead;
-use super::row::{Row, RowKey};
+use super::{
+    block::{self, Block, Part},
+    row::{Row, RowKey},
+};
 use roaring::RoaringBitmap;
 use std::sync::Arc;
 
@@ -19,17 +21,19 @@ const FIRST_GAP: u32 = 64;
 pub(super) struct Order<K> {
     rows: imbl::OrdMap<u32, Arc<Row<K>>>,
     slots: Arc<RoaringBitmap>,
+    blocks: imbl::OrdMap<u32, Arc<Block>>,
     /// True if only the rows in `slots` count, in their redacted form.
     is_restricted: bool,
 }
 
 // === impl Order ===
 
-impl<K: Clone> Order<K> {
+impl<K: Clone + 'static> Order<K> {
     pub(super) fn new() -> Self {
         Self {
             rows: imbl::OrdMap::new(),
             slots: Arc::default(),
+            blocks: imbl::OrdMap::new(),
             is_restricted: false,
         }
     }
@@ -68,14 +72,20 @@ impl<K: Clone> Order<K> {
     }
 
     pub(super) fn rows<'a>(&'a self, slots: impl Iterator<Item = u32> + 'a) -> impl Iterator<Item = &'a Arc<Row<K>>> {
-        read_ahead(slots.filter_map(|slot| self.get(slot)))
+        slots.filter_map(|slot| self.get(slot))
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Row<K>>> {
         // A walk is faster than a search for each row, unless few rows are visible.
-        let all = (!self.is_restricted).then(|| read_ahead(self.rows.values()));
+        let all = (!self.is_restricted).then(|| self.rows.values());
         let visible = self.is_restricted.then(|| self.rows(self.slots.iter()));
         all.into_iter().flatten().chain(visible.into_iter().flatten())
+    }
+
+    /// Divides the slots of visible rows by their blocks.
+    pub(super) fn parts<'a>(&'a self, slots: &'a RoaringBitmap) -> impl Iterator<Item = Part<'a, K>> {
+        let blocks = self.blocks.iter();
+        blocks.filter_map(|(number, block)| Part::new(&self.rows, self.is_restricted, (*number, block), slots))
     }
 
     /// Returns the slot of the first row for which `is_before` is false. It must be true for all
@@ -113,16 +123,30 @@ impl<K: Clone> Order<K> {
 
     pub(super) fn insert(&mut self, slot: u32, row: Arc<Row<K>>) {
         Arc::make_mut(&mut self.slots).insert(slot);
-        self.rows.insert(slot, row);
+        let is_new = self.rows.insert(slot, row).is_none();
+        self.replace_block(slot, is_new.into());
     }
 
     /// Returns a row for modification. Copies it if a snapshot shares it.
     pub(super) fn get_mut(&mut self, slot: u32) -> Option<&mut Row<K>> {
+        self.replace_block(slot, 0);
         self.rows.get_mut(&slot).map(Arc::make_mut)
     }
 
     pub(super) fn remove(&mut self, slot: u32) -> Option<Arc<Row<K>>> {
         Arc::make_mut(&mut self.slots).remove(slot);
-        self.rows.remove(&slot)
+        let row = self.rows.remove(&slot)?;
+        self.replace_block(slot, -1);
+        Some(row)
+    }
+
+    /// Must accompany each change of a row.
+    fn replace_block(&mut self, slot: u32, added_rows: isize) {
+        let number = block::number_of(slot);
+        let len = self.blocks.get(&number).map_or(0, |block| block.len);
+        match len.saturating_add_signed(added_rows) {
+            0 => self.blocks.remove(&number),
+            len => self.blocks.insert(number, Arc::new(Block::new(len))),
+        };
     }
 }

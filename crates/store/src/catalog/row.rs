@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use opsdeck_domain::{
     access::visibility::Visibility,
     masking,
-    views::analytics::{FollowUpFacts, IncidentFacts, PlanFacts},
+    views::analytics::{ApprovalFacts, AuditFacts, IncidentFacts, PlanFacts, PostMortemFacts},
 };
 use serde::Serialize;
 use std::{borrow::Cow, cmp::Reverse, sync::Arc};
@@ -79,7 +79,9 @@ pub(super) enum Facts {
     None,
     Incident(Arc<IncidentFacts>),
     Plan(Arc<PlanFacts>),
-    PostMortem(FollowUpFacts),
+    PostMortem(Arc<PostMortemFacts>),
+    Approval(Arc<ApprovalFacts>),
+    Audit(Arc<AuditFacts>),
 }
 
 impl Mark {

@@ -1,10 +1,13 @@
 //! Queries: filters, search, period, sorting and paging.
 
 use super::{
-    row::{Mark, Row, RowKey},
-    sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortKey, SortKeys, SortSource},
+    block::WithFacts,
+    row::{Facts, Mark, Row, RowKey},
+    runs::merge_runs,
+    sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortSource},
     table::{MARKS, ObjectId, Table, URGENCY},
     tables::Listed,
+    trigrams::Trigrams,
 };
 use jiff::Timestamp;
 use opsdeck_api::kinds::COMMON_SORT_FIELDS;
@@ -86,7 +89,7 @@ impl Selection {
         self
     }
 
-    /// Returns whether the query reads every row instead of the index, which can take long.
+    /// Returns whether the query can read every row, which takes long. It does if the blocks are new.
     pub fn reads_all_rows(&self) -> bool {
         !self.words.is_empty() || matches!(self.sort, Sort::Fields(_))
     }
@@ -143,6 +146,17 @@ impl<K: Listed> Table<K> {
             .rows(sets.fold(RoaringBitmap::new(), |all, set| all | set).into_iter())
     }
 
+    /// Returns all rows that have facts, in the order of the table.
+    pub(super) fn facts<F: Clone + Send + Sync + 'static>(
+        &self,
+        read: fn(&Facts) -> Option<&F>,
+    ) -> impl Iterator<Item = WithFacts<'_, K, F>>
+    where
+        K: Send + Sync,
+    {
+        (self.order.parts(self.order.slots())).flat_map(move |part| part.facts(read))
+    }
+
     pub fn count(&self, selection: &Selection) -> usize {
         self.slots(selection).len() as usize
     }
@@ -183,12 +197,11 @@ impl<K: Listed> Table<K> {
             slots = remove_range(slots, end..);
         }
         if !selection.words.is_empty() {
-            let rows = self.order.rows(slots.iter());
-            let admitted = self.admitted_slots(selection, Selection::SEARCH);
-            let found = (slots.iter().zip(rows))
-                .filter(|(slot, row)| admitted.contains(*slot) || row.contains_all(&selection.words))
-                .map(|(slot, _)| slot);
-            slots = Cow::Owned(found.collect());
+            let (words, trigrams) = (&selection.words, Trigrams::of_words(&selection.words));
+            let parts = self.order.parts(&slots);
+            let mut found: RoaringBitmap = parts.flat_map(|part| part.containing((words, &trigrams))).collect();
+            found |= self.admitted_slots(selection, Selection::SEARCH) & &*slots;
+            slots = Cow::Owned(found);
         }
         slots
     }
@@ -259,10 +272,11 @@ impl<K: Listed> Table<K> {
             let field = unknown.name.clone();
             return Err(SortError::UnknownField { field, allowed });
         }
-        let rows = slots.iter().zip(self.order.rows(slots.iter()));
-        let names = source.names(fields);
-        let keyed = rows.map(|(slot, row)| (source.keys_of(row, fields, &names), slot));
-        Ok(sorted_slots(keyed.collect(), fields, limit))
+        let mut runs = Vec::new();
+        for part in self.order.parts(slots) {
+            part.sort(fields, source, &mut runs);
+        }
+        Ok(merge_runs(&runs, fields, slots, limit))
     }
 }
 
@@ -272,16 +286,6 @@ impl<K: Listed> Table<K> {
 fn intersection(mut sets: Vec<Cow<'_, RoaringBitmap>>) -> Option<Cow<'_, RoaringBitmap>> {
     sets.sort_by_key(|set| set.len());
     sets.into_iter().reduce(|a, b| Cow::Owned(a.as_ref() & b.as_ref()))
-}
-
-fn sorted_slots(mut rows: Vec<(SortKeys, u32)>, fields: &[SortField], limit: usize) -> Vec<u32> {
-    let compare = |a: &(SortKeys, u32), b: &(SortKeys, u32)| SortKey::compare(&a.0, &b.0, fields).then(a.1.cmp(&b.1));
-    if limit < rows.len() {
-        rows.select_nth_unstable_by(limit, compare);
-        rows.truncate(limit);
-    }
-    rows.sort_by(compare);
-    rows.into_iter().map(|(_, slot)| slot).collect()
 }
 
 /// Returns the slots of a page.

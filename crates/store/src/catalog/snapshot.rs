@@ -1,6 +1,6 @@
 //! The state of the catalog at one revision, as a whole or for some namespaces.
 
-use super::{Context, IncidentRow, Incidents, Indexed, Mark, Table, Tables, address, row::Facts};
+use super::{Context, IncidentRow, Incidents, Indexed, Mark, Selection, Table, Tables, address, row::Facts};
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
@@ -9,13 +9,13 @@ use opsdeck_domain::{
     incidents::evidence::report::insight_name,
     instances::active::InstanceChoice,
     shares::{AnyIncident, TeamShare},
-    views::analytics::{FollowUpFacts, ReportedIncident, ReportedPlan},
+    views::analytics::{ApprovalFacts, AuditFacts, PostMortemFacts, Reported, ReportedIncident, ReportedPlan},
 };
 use opsdeck_resources::{
-    AIInsight, Address, Instance, Issue, Kind, Object, ObjectMeta, PostMortem, RemediationPlan, Typed as _,
-    instance_pipeline::Aiops,
+    AIInsight, Address, ApprovalRequest, AuditEvent, Instance, Issue, Kind, Object, ObjectMeta, PostMortem,
+    RemediationPlan, Typed as _, instance_pipeline::Aiops,
 };
-use std::{borrow::Cow, sync::Arc};
+use std::sync::Arc;
 
 /// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
 #[derive(Clone, Debug)]
@@ -124,28 +124,43 @@ impl Snapshot {
 
     /// Returns all incidents and shares for a report, newest first.
     pub fn reported_incidents(&self) -> impl Iterator<Item = ReportedIncident<'_>> {
-        self.incidents().iter().filter_map(IncidentRow::reported)
+        self.incidents().reported()
     }
 
     /// Returns all remediation plans for a report, newest first.
     pub fn reported_plans(&self) -> impl Iterator<Item = ReportedPlan<'_>> {
-        self.table::<RemediationPlan>()
-            .iter()
-            .filter_map(|row| match &row.facts {
-                Facts::Plan(facts) => Some(ReportedPlan {
-                    plan: &row.object,
-                    facts: Cow::Borrowed(facts),
-                }),
-                _ => None,
-            })
+        let rows = self.table::<RemediationPlan>().facts(|facts| match facts {
+            Facts::Plan(facts) => Some(&**facts),
+            _ => None,
+        });
+        rows.map(|(_, _, facts)| Reported::Kept(facts))
     }
 
     /// Returns all post-mortems for a report, newest first.
-    pub fn reported_post_mortems(&self) -> impl Iterator<Item = (&PostMortem, FollowUpFacts)> {
-        self.table::<PostMortem>().iter().filter_map(|row| match row.facts {
-            Facts::PostMortem(facts) => Some((&*row.object, facts)),
+    pub fn reported_post_mortems(&self) -> impl Iterator<Item = (&PostMortem, &PostMortemFacts)> {
+        let rows = self.table::<PostMortem>().facts(|facts| match facts {
+            Facts::PostMortem(facts) => Some(&**facts),
             _ => None,
-        })
+        });
+        rows.map(|(_, postmortem, facts)| (postmortem, facts))
+    }
+
+    /// Returns all approval requests for a report, newest first.
+    pub fn reported_approvals(&self) -> impl Iterator<Item = Reported<'_, ApprovalFacts>> {
+        let rows = self.table::<ApprovalRequest>().facts(|facts| match facts {
+            Facts::Approval(facts) => Some(&**facts),
+            _ => None,
+        });
+        rows.map(|(_, _, facts)| Reported::Kept(facts))
+    }
+
+    /// Returns all audit events for a report, newest first.
+    pub fn reported_audit_events(&self) -> impl Iterator<Item = Reported<'_, AuditFacts>> {
+        let rows = self.table::<AuditEvent>().facts(|facts| match facts {
+            Facts::Audit(facts) => Some(&**facts),
+            _ => None,
+        });
+        rows.map(|(_, _, facts)| Reported::Kept(facts))
     }
 
     /// Returns the same state for another scope, which can also be wider.
@@ -228,9 +243,9 @@ impl Snapshot {
         self.tables.any(kind).revision().max(of_shares)
     }
 
-    /// Calls `visit` with the search text and the item of each row of a kind, newest first.
-    pub fn for_each_row(&self, kind: Kind, visit: &mut dyn FnMut(&str, &Bytes)) {
-        self.tables.any(kind).for_each_row(visit);
+    /// Calls `visit` with the search text and the item of each matching row, newest first.
+    pub fn for_each_row(&self, kind: Kind, selection: &Selection, visit: &mut dyn FnMut(&str, &Bytes)) {
+        self.tables.any(kind).for_each_row(selection, visit);
     }
 
     /// Returns the namespaces that have rows in the list of a kind. A name can be repeated.

@@ -62,7 +62,10 @@ pub(super) enum SortKey {
 /// The JSON from which the keys of a row are read.
 #[expect(missing_debug_implementations, reason = "functions")]
 pub struct SortSource<'a, K> {
-    /// Returns the item of a row as the caller gets it, which is mostly the row's own.
+    /// Tells whether a caller can get another item than the row's own. Blocks keep the order of all
+    /// other rows, so each source with the same `language` must give the same answer for a row.
+    pub can_differ: &'a dyn Fn(&Row<K>) -> bool,
+    /// Returns the item of such a row, as the caller gets it.
     pub item: &'a dyn Fn(&Row<K>) -> Bytes,
     /// Adds the members that pages compute. It must depend only on the item and `language`.
     pub complete: &'a dyn Fn(Bytes) -> Bytes,
@@ -81,6 +84,7 @@ pub(super) type SortKeys = Arc<[SortKey]>;
 impl<K: 'static> SortSource<'_, K> {
     /// Reads the items of the rows as they are.
     pub const OWN_ITEMS: Self = Self {
+        can_differ: &|_| false,
         item: &|row| row.item.clone(),
         complete: &|item| item,
         language: "",
@@ -93,7 +97,11 @@ impl<K: 'static> SortSource<'_, K> {
     }
 
     pub(super) fn keys_of(&self, row: &Row<K>, fields: &[SortField], names: &Arc<str>) -> SortKeys {
-        let item = (self.item)(row);
+        let item = if (self.can_differ)(row) {
+            (self.item)(row)
+        } else {
+            row.item.clone()
+        };
         // The keys are shared by all callers, so those of an item made for one are not kept.
         let is_own = item.as_ptr_range() == row.item.as_ptr_range();
         let read = || SortKeys::from(SortKey::read(&(self.complete)(item), fields));

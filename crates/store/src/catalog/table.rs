@@ -80,6 +80,20 @@ impl<K: Listed> Table<K> {
             .rows(positions.filter_map(|position| self.order.slots().select(position)))
     }
 
+    /// Returns rows that tell the ages of all, each with the number of rows that it stands for. The
+    /// distances grow with the position, so the number of rows since any time is right within 1 %.
+    /// The oldest row is included.
+    pub fn sample_by_age(&self) -> Vec<(&Arc<Row<K>>, usize)> {
+        let (mut rows, mut count) = (Vec::new(), 0);
+        while count < self.len() {
+            let step = (count / 100).clamp(1, self.len() - count);
+            count += step;
+            let slot = self.order.slots().select(count as u32 - 1);
+            rows.extend(slot.and_then(|slot| Some((self.order.get(slot)?, step))));
+        }
+        rows
+    }
+
     pub fn newest(&self) -> Option<&Arc<Row<K>>> {
         self.iter().next()
     }

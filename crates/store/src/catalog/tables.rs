@@ -1,6 +1,7 @@
 //! The tables of all kinds.
 
 use super::{
+    Selection,
     context::Context,
     project::Visible,
     restriction::LazyTable,
@@ -245,8 +246,8 @@ pub(super) trait AnyTable: RowTable {
     fn object(&self, namespace: &str, name: &str) -> Option<Object>;
     fn newest(&self) -> Option<ObjectId>;
     fn namespaces(&self) -> Vec<Arc<str>>;
-    /// Calls `visit` with the search text and the item of each row.
-    fn for_each_row(&self, visit: &mut dyn FnMut(&str, &Bytes));
+    /// Calls `visit` with the search text and the item of each matching row.
+    fn for_each_row(&self, selection: &Selection, visit: &mut dyn FnMut(&str, &Bytes));
     /// Computes the visibility of an object, whose row may be outdated.
     fn compute_visibility(&self, namespace: &str, name: &str, context: &Context<'_>) -> Option<Visibility>;
     fn set_revision(&mut self, revision: u64);
@@ -343,8 +344,8 @@ impl<K: Project> AnyTable for Table<K> {
         Self::namespaces(self)
     }
 
-    fn for_each_row(&self, visit: &mut dyn FnMut(&str, &Bytes)) {
-        self.iter().for_each(|row| visit(row.text(), &row.item));
+    fn for_each_row(&self, selection: &Selection, visit: &mut dyn FnMut(&str, &Bytes)) {
+        self.matching(selection).for_each(|row| visit(row.text(), &row.item));
     }
 
     fn compute_visibility(&self, namespace: &str, name: &str, context: &Context<'_>) -> Option<Visibility> {

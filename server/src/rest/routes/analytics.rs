@@ -15,14 +15,11 @@ use opsdeck_domain::{
     incidents::record::owners::Owners,
     shares::AnyIncident,
     views::analytics::{
-        self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, Period,
-        ReportedIncident, ReviewObjects, Scope, SummaryObjects,
+        self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, HasOrigin,
+        Period, Reported, ReviewObjects, Scope, SummaryObjects,
     },
 };
-use opsdeck_resources::{
-    AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Kind, PostMortem, RemediationPlan,
-    Runbook, ServiceLevelObjective,
-};
+use opsdeck_resources::{AIInsight, ConfigMap, Deployment, IncidentSLA, Kind, Runbook, ServiceLevelObjective};
 use opsdeck_store::catalog::{IncidentRow, Indexed, Mark, Snapshot};
 
 const DEFAULT_TOP_RESOURCES: usize = 10;
@@ -43,10 +40,10 @@ pub(crate) async fn get_summary(request: ApiRequest) -> Result<Response, Error> 
             let objects = SummaryObjects {
                 issues: snapshot.reported_incidents(),
                 plans: snapshot.reported_plans(),
-                postmortems: snapshot.objects::<PostMortem>(),
+                postmortems: snapshot.reported_post_mortems().map(|(_, facts)| Reported::Kept(facts)),
                 runbooks: snapshot.objects::<Runbook>(),
                 objectives: snapshot.objects::<ServiceLevelObjective>(),
-                approvals: snapshot.objects::<ApprovalRequest>(),
+                approvals: snapshot.reported_approvals(),
             };
             let figures = analytics::summary(objects, &scope(request));
             request.json(&Single::<_, ()>::report("AnalyticsSummary", figures))
@@ -254,19 +251,19 @@ pub(crate) async fn get_compliance(request: ApiRequest) -> Result<Response, Erro
             let period = Period::of(&scope, DEFAULT_COMPLIANCE_DAYS, request.now);
             let until = |snapshot: &Snapshot| {
                 let changes = [
-                    period.next_incident_change(incidents_since(snapshot, &period), &scope),
-                    period.next_change(objects_since::<RemediationPlan>(snapshot, &period), &scope),
-                    period.next_change(objects_since::<ApprovalRequest>(snapshot, &period), &scope),
-                    period.next_change(snapshot.objects::<AuditEvent>(), &scope),
+                    period.next_change(since(snapshot.reported_incidents(), &period), &scope),
+                    period.next_change(since(snapshot.reported_plans(), &period), &scope),
+                    period.next_change(since(snapshot.reported_approvals(), &period), &scope),
+                    period.next_change(snapshot.reported_audit_events(), &scope),
                 ];
                 changes.into_iter().flatten().min()
             };
             request.conditional_until(&KINDS, until, |snapshot| {
                 let objects = ComplianceObjects {
-                    issues: incidents_since(snapshot, &period),
+                    issues: since(snapshot.reported_incidents(), &period),
                     plans: snapshot.reported_plans(),
-                    approvals: objects_since::<ApprovalRequest>(snapshot, &period),
-                    events: snapshot.objects::<AuditEvent>(),
+                    approvals: since(snapshot.reported_approvals(), &period),
+                    events: snapshot.reported_audit_events(),
                     slas: snapshot.objects::<IncidentSLA>(),
                 };
                 let report = analytics::compliance(objects, &scope, &period);
@@ -285,7 +282,7 @@ pub(crate) async fn get_capacity(request: ApiRequest) -> Result<Response, Error>
             let period = Period::until_now(&scope, DEFAULT_CAPACITY_DAYS, request.now);
             // A resource may be in another namespace than its incident.
             let until = |snapshot: &Snapshot| {
-                period.next_incident_change(incidents_since(snapshot, &period), &Scope::default())
+                period.next_change(since(snapshot.reported_incidents(), &period), &Scope::default())
             };
             request.conditional_until(&[Kind::Issue, Kind::Deployment], until, |snapshot| {
                 let forecasts = analytics::capacity(
@@ -325,23 +322,11 @@ pub(crate) async fn get_cost(request: ApiRequest) -> Result<Response, Error> {
         .await
 }
 
-/// Leaves out the incidents that are older than a period. They come last in a snapshot.
-fn incidents_since<'a>(
-    snapshot: &'a Snapshot,
-    period: &Period,
-) -> impl Iterator<Item = ReportedIncident<'a>> + use<'a> {
+/// Leaves out the objects that are older than a period. `all` must start with the one that was
+/// created last.
+fn since<R: HasOrigin, I: Iterator<Item = R>>(all: I, period: &Period) -> impl Iterator<Item = R> + use<R, I> {
     let start = period.start.min(period.end);
-    snapshot
-        .reported_incidents()
-        .take_while(move |reported| reported.incident.created() >= start)
-}
-
-/// Like [`incidents_since`], for a kind whose list is in the order of creation.
-fn objects_since<'a, K: Indexed>(snapshot: &'a Snapshot, period: &Period) -> impl Iterator<Item = &'a K> + use<'a, K> {
-    let start = period.start.min(period.end);
-    snapshot
-        .objects::<K>()
-        .take_while(move |object| object.created_or_zero() >= start)
+    all.take_while(move |reported| reported.origin().created() >= start)
 }
 
 fn with_model_usage(snapshot: &Snapshot) -> impl Iterator<Item = AnyIncident<'_>> {

@@ -49,7 +49,13 @@ fn export(request: &ApiRequest) -> Result<Response, Error> {
         request.params.check_filters(&opsdeck_api::audit::AUDIT_EVENTS)?;
         let permit = request.start_export()?;
         let rows = request
-            .sorted_page::<AuditEvent>(snapshot, &selection, (1, usize::MAX), &|row| row.item.clone())?
+            .sorted_page::<AuditEvent>(
+                snapshot,
+                &selection,
+                (1, usize::MAX),
+                &|row| request.has_sorted_item(row),
+                &|row| row.item.clone(),
+            )?
             .rows;
         let time = request.now.strftime("%Y%m%d-%H%M%S");
         let file = format!("attachment; filename=audit-events-{time}.json");

@@ -20,7 +20,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Kind, PostMortem, RemediationPlan};
 use opsdeck_store::{
-    catalog::{Indexed, Snapshot},
+    catalog::{Indexed, Selection, Snapshot},
     source::SyncState,
 };
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -55,6 +55,8 @@ struct Options {
 struct Search<'a> {
     request: &'a ApiRequest,
     query: &'a SearchQuery,
+    /// Has all rows that match, and few others.
+    candidates: &'a Selection,
     snapshot: &'a Snapshot,
     results: &'a mut TopResults<Match>,
     /// The namespaces and names of the incidents that are among the results.
@@ -121,6 +123,7 @@ fn list(
         let mut search = Search {
             request,
             query: &query,
+            candidates: &Selection::default().search(&query.required_words()),
             snapshot,
             results: &mut results,
             incidents: HashSet::new(),
@@ -219,7 +222,14 @@ impl<'a> Search<'a> {
         let (query, snapshot) = (self.query, self.snapshot);
         if kind == Kind::Issue {
             let language = self.request.language();
-            for row in snapshot.incidents().iter() {
+            // The rows lack the translations of their titles.
+            let all = Selection::default();
+            let candidates = if self.request.wants_portuguese() {
+                &all
+            } else {
+                self.candidates
+            };
+            for row in snapshot.incidents().matching(candidates) {
                 if let Some(rank) = query.rank_incident(&searched_text(row, language)) {
                     self.add(rank, info, row.item());
                     self.incidents.insert((&row.key().namespace, &row.key().name));
@@ -227,7 +237,7 @@ impl<'a> Search<'a> {
             }
             return;
         }
-        snapshot.for_each_row(kind, &mut |text, item| {
+        snapshot.for_each_row(kind, self.candidates, &mut |text, item| {
             if let Some(rank) = query.rank(text) {
                 self.add(rank, info, item);
             }
@@ -260,7 +270,7 @@ impl<'a> Search<'a> {
     /// name, or if the caller sees no incident of it.
     fn add_incidents<K: Indexed>(&mut self, info: &'static KindInfo, incident: fn(&K) -> &str) {
         let (query, snapshot, language) = (self.query, self.snapshot, self.request.language());
-        for row in snapshot.table::<K>().iter() {
+        for row in snapshot.table::<K>().matching(self.candidates) {
             let Some(rank) = query.rank(row.text()) else { continue };
             let (namespace, name) = self.incident(row.namespace(), incident(&row.object));
             if rank != Rank::ExactName && self.incidents.contains(&(namespace, name)) {

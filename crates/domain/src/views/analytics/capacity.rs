@@ -2,6 +2,7 @@
 //! limits. Actual usage is not recorded.
 
 use super::{Period, ReportedIncident, Scope};
+use foldhash::HashMap;
 use k8s_openapi::{api::core::v1::ResourceRequirements, apimachinery::pkg::api::resource::Quantity};
 use opsdeck_api::{
     Phrase, ResourceRef,
@@ -28,20 +29,24 @@ pub fn capacity<'a>(
     scope: &Scope,
     period: &Period,
 ) -> Vec<CapacityForecast> {
+    // Many incidents have the same values, so each combination is looked at once.
+    let mut counts = HashMap::<_, u64>::default();
+    for reported in issues.into_iter().map(Into::<ReportedIncident<'a>>::into) {
+        let (origin, is_selected) = (&reported.facts.origin, scope.has_namespace_of(&reported));
+        let key = (origin.namespace.clone(), reported.facts.subject.clone(), is_selected);
+        *counts.entry(key).or_default() += u64::from(period.contains(origin.created));
+    }
     let mut candidates = BTreeSet::new();
     let mut in_namespace: BTreeMap<&str, u64> = BTreeMap::new();
     let mut on_resource: BTreeMap<(&str, &str), u64> = BTreeMap::new();
-    for ReportedIncident { incident, facts } in issues.into_iter().map(Into::into) {
-        let resource = incident.subject();
+    for ((namespace, resource, is_selected), in_period) in &counts {
         let key = (resource.namespace.as_str(), resource.name.as_str());
-        if resource.kind == "Deployment" && scope.has_namespace_of(incident) {
+        if resource.kind == "Deployment" && *is_selected {
             candidates.insert(key);
         }
-        if period.contains(facts.created) {
-            *in_namespace.entry(incident.namespace()).or_default() += 1;
-            if resource.namespace == incident.namespace() {
-                *on_resource.entry(key).or_default() += 1;
-            }
+        *in_namespace.entry(namespace).or_default() += in_period;
+        if resource.namespace == *namespace {
+            *on_resource.entry(key).or_default() += in_period;
         }
     }
     let count = |found: Option<&u64>| found.copied().unwrap_or_default();

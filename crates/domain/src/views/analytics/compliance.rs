@@ -4,8 +4,11 @@
 //! detection, and the sum of all resolution times is divided by the number of resolved incidents
 //! with a detection time.
 
-use super::{Mean, Period, ReportedIncident, ReportedPlan, Scope, elapsed, entry, increment};
-use crate::fixes::outline;
+use super::{
+    ApprovalFacts, AuditFacts, Mean, Period, Reported, ReportedIncident, ReportedPlan, Scope, entry, increment,
+    reported::NameDigest,
+};
+use foldhash::HashSet;
 use opsdeck_api::{
     Number,
     analytics::{
@@ -13,8 +16,7 @@ use opsdeck_api::{
         RemediationMetrics, SlaMetrics,
     },
 };
-use opsdeck_resources::{ApprovalRequest, ApprovalState, AuditEvent, IncidentSLA, IssueState, PlanState, Typed};
-use std::{cell::LazyCell, collections::HashMap};
+use opsdeck_resources::{ApprovalState, IncidentSLA, IssueState, PlanState, Typed};
 
 /// Default period in days.
 pub const DEFAULT_COMPLIANCE_DAYS: i64 = 7;
@@ -33,8 +35,8 @@ pub fn compliance<'a>(
     objects: ComplianceObjects<
         impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
         impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
-        impl IntoIterator<Item = &'a ApprovalRequest>,
-        impl IntoIterator<Item = &'a AuditEvent>,
+        impl IntoIterator<Item: Into<Reported<'a, ApprovalFacts>>>,
+        impl IntoIterator<Item: Into<Reported<'a, AuditFacts>>>,
         impl IntoIterator<Item = &'a IncidentSLA>,
     >,
     scope: &Scope,
@@ -44,13 +46,16 @@ pub fn compliance<'a>(
     let mut incident_slas: Vec<_> = scope.in_namespaces(objects.slas).map(incident_sla).collect();
     incident_slas.sort_by(|a, b| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
     let (incident_metrics, sla_metrics) = incidents(objects.issues, &during, !incident_slas.is_empty());
-    let plans: Vec<ReportedPlan<'a>> = objects.plans.into_iter().map(Into::into).collect();
+    let mut withdrawn = HashSet::default();
+    let plans = objects.plans.into_iter().map(Into::<ReportedPlan<'a>>::into);
+    let plans = plans.inspect(|facts| withdrawn.extend(facts.is_request_withdrawn.then_some(facts.name)));
+    let remediation_metrics = remediations(plans, &during);
     ComplianceReport {
         period: period.api_period(),
         incident_metrics,
-        remediation_metrics: remediations(plans.iter().cloned(), &during),
+        remediation_metrics,
         sla_metrics,
-        approval_metrics: approvals(objects.approvals, &plans, &during),
+        approval_metrics: approvals(objects.approvals, &withdrawn, &during),
         audit_summary: events(objects.events, &during),
         incident_slas,
     }
@@ -67,7 +72,7 @@ fn incidents<'a>(
     let mut slas = SlaMetrics::default();
     let (mut attempts, mut violating) = (0, 0);
     let (mut detection, mut repair, mut resolution) = (Mean::default(), Mean::default(), Mean::default());
-    for ReportedIncident { facts, .. } in during.select_incidents(issues) {
+    for ReportedIncident { facts, .. } in during.select(issues) {
         let Some(own) = &facts.compliance else { continue };
         incidents.total_incidents += 1;
         increment(&mut incidents.by_severity, facts.severity.as_str());
@@ -114,16 +119,16 @@ fn incidents<'a>(
 fn remediations<'a>(plans: impl IntoIterator<Item: Into<ReportedPlan<'a>>>, during: &Scope) -> RemediationMetrics {
     let mut metrics = RemediationMetrics::default();
     let mut ended = 0;
-    for ReportedPlan { plan, facts } in during.started_plans(plans) {
+    for facts in during.started_plans(plans) {
         let state = facts.state.as_ref();
         let completed = state == Some(&PlanState::Completed);
         let failed = state == Some(&PlanState::Failed);
         metrics.total_remediations += 1;
         metrics.auto_remediated_count += u64::from(completed);
-        metrics.agentic_count += u64::from(plan.spec.agentic_mode);
+        metrics.agentic_count += u64::from(facts.is_agentic);
         ended += u64::from(completed || failed || state == Some(&PlanState::RolledBack));
-        for action in &plan.spec.actions {
-            let outcome: &mut ActionOutcome = entry(&mut metrics.by_action_type, action.action.as_str());
+        for action in &facts.actions {
+            let outcome: &mut ActionOutcome = entry(&mut metrics.by_action_type, action);
             outcome.count += 1;
             outcome.success += u64::from(completed);
             outcome.failed += u64::from(failed);
@@ -133,37 +138,28 @@ fn remediations<'a>(plans: impl IntoIterator<Item: Into<ReportedPlan<'a>>>, duri
     metrics
 }
 
+/// `withdrawn` has the plans that have withdrawn their requests.
 fn approvals<'a>(
-    requests: impl IntoIterator<Item = &'a ApprovalRequest>,
-    plans: &[ReportedPlan<'_>],
+    requests: impl IntoIterator<Item: Into<Reported<'a, ApprovalFacts>>>,
+    withdrawn: &HashSet<NameDigest>,
     during: &Scope,
 ) -> ApprovalMetrics {
-    // Only an expired request needs its plan.
-    let by_name = plans
-        .iter()
-        .map(|ReportedPlan { plan, .. }| ((plan.namespace(), plan.name()), *plan));
-    let plans = LazyCell::new(|| by_name.collect::<HashMap<_, _>>());
     let mut metrics = ApprovalMetrics::default();
     let mut decision = Mean::default();
-    for request in during.select(requests) {
+    for request in during.select::<Reported<'_, ApprovalFacts>>(requests) {
         metrics.total_requests += 1;
-        let Some(status) = &request.status else { continue };
-        match status.state {
+        match request.state {
             ApprovalState::Approved => {
-                metrics.auto_approved += u64::from(status.auto_approved);
-                metrics.manual_approved += u64::from(!status.auto_approved);
-                if let Some(approved) = status.approved_at.as_ref().and_then(|text| text.parse()) {
-                    decision.add(elapsed(request.created_or_zero(), approved));
+                metrics.auto_approved += u64::from(request.is_automatic);
+                metrics.manual_approved += u64::from(!request.is_automatic);
+                if let Some(took) = request.time_to_approve {
+                    decision.add(took);
                 }
             }
             ApprovalState::Rejected => metrics.rejected += 1,
             ApprovalState::Expired => {
                 metrics.expired += 1;
-                let plan = plans.get(&(request.namespace(), &*request.spec.remediation_plan_ref));
-                if plan
-                    .and_then(|it| outline(it))
-                    .is_some_and(|it| it.is_request_withdrawn())
-                {
+                if withdrawn.contains(&request.plan) {
                     *metrics.withdrawn.get_or_insert(0) += 1;
                 }
             }
@@ -174,20 +170,17 @@ fn approvals<'a>(
     metrics
 }
 
-fn events<'a>(events: impl IntoIterator<Item = &'a AuditEvent>, during: &Scope) -> AuditSummary {
+fn events<'a>(events: impl IntoIterator<Item: Into<Reported<'a, AuditFacts>>>, during: &Scope) -> AuditSummary {
     let mut summary = AuditSummary::default();
-    for event in during.in_namespaces(events) {
-        // The list has the time of the event, which a restore or an import keeps.
-        let happened = during
-            .shown
-            .as_ref()
-            .and_then(|_| event.spec.timestamp.as_ref()?.parse());
-        if !during.has_time(happened.unwrap_or_else(|| event.created_or_zero())) {
+    for event in during.of_any_time::<Reported<'_, AuditFacts>>(events) {
+        // The list has the time of the event.
+        let happened = during.shown.as_ref().and(event.happened);
+        if !during.has_time(happened.unwrap_or(event.origin.created)) {
             continue;
         }
         summary.total_events += 1;
-        increment(&mut summary.by_severity, &event.spec.severity);
-        increment(&mut summary.by_event_type, &event.spec.event_type);
+        increment(&mut summary.by_severity, &event.severity);
+        increment(&mut summary.by_event_type, &event.event_type);
     }
     summary
 }

@@ -80,7 +80,7 @@ fn own_entries<'a>(
     scope: &Scope,
 ) -> impl Iterator<Item = (Incident<'a>, spending::Spending)> {
     let all = issues.into_iter().map(Into::into);
-    all.filter(|incident| scope.has_namespace_of(*incident))
+    all.filter(|incident| scope.has_namespace(incident.namespace(), Some(&incident.address())))
         .flat_map(|incident| {
             let entries = incident.source_issue().into_iter().flat_map(spending::stored);
             entries.map(move |entry| ((incident.namespace(), incident.name()), entry))
@@ -94,7 +94,7 @@ fn entries<'a>(
 ) -> impl Iterator<Item = (Incident<'a>, CostEntry)> {
     let asked_for = !scope.namespaces.is_empty();
     (ledgers.into_iter())
-        .filter(|ledger| ledger.name() == COST_LEDGER && scope.has_namespace(*ledger))
+        .filter(|ledger| ledger.name() == COST_LEDGER && scope.has_namespace(ledger.namespace(), None))
         .filter(move |ledger| asked_for || ledger.label(MANAGER) == Some(OPERATOR))
         .flat_map(|ledger| ledger.data.iter().flatten().map(move |entry| (ledger, entry)))
         .filter_map(|(ledger, (name, text))| {

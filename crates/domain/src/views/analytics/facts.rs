@@ -1,9 +1,10 @@
-//! The values that reports read of each object. Finding them in labels and records takes much
-//! longer than adding them up, so the catalog keeps them in the object's row.
+//! The values that reports read of each incident. Finding them in labels and records takes much
+//! longer than adding them up, so the catalog keeps them in the incident's row.
 
 use super::{
     elapsed,
     mean_times::{time_to_detect, time_to_repair, time_to_resolve},
+    reported::{HasOrigin, NameDigest, Origin, Reported},
 };
 use crate::{
     incidents::record::{
@@ -16,24 +17,27 @@ use crate::{
         record::alert::Batch,
         reminder::{ReminderRecord, sla::Promise},
     },
-    postmortem::follow_ups,
     shares::AnyIncident,
+    storage::wire,
 };
+use compact_str::CompactString;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::Certainty;
-use opsdeck_resources::{Issue, IssueState, PostMortem, Severity};
-use std::{borrow::Cow, sync::Arc};
+use opsdeck_resources::{Issue, IssueState, ResourceRef, Severity};
+use std::collections::BTreeSet;
 
 /// An incident in a report.
 #[derive(Clone, Debug)]
 pub struct ReportedIncident<'a> {
     pub incident: AnyIncident<'a>,
-    pub facts: Cow<'a, Arc<IncidentFacts>>,
+    pub facts: Reported<'a, IncidentFacts>,
 }
 
-#[derive(Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct IncidentFacts {
-    pub(super) created: Timestamp,
+    pub(super) origin: Origin,
+    pub(super) name: NameDigest,
+    pub(super) subject: Subject,
     pub(super) severity: Severity,
     pub(super) risk_score: i32,
     /// None for an Issue without a status.
@@ -44,18 +48,19 @@ pub struct IncidentFacts {
     pub(super) ending: Option<Ending>,
     pub(super) is_chaos: bool,
     pub(super) has_unknown_cause: bool,
-    pub(super) owner: Option<Box<str>>,
+    pub(super) owner: Option<CompactString>,
     /// None for declared incidents, which share a label, and not a cause.
-    pub(super) cause: Option<Box<str>>,
+    pub(super) cause: Option<CompactString>,
     /// In nanoseconds, like all durations here.
     pub(super) time_to_detect: i128,
     pub(super) time_to_repair: Option<i128>,
+    /// One event on several channels is one page.
     pub(super) pages: Box<[SentPage]>,
     /// None for an incident that counts for no SLA.
     pub(super) compliance: Option<ComplianceFacts>,
 }
 
-#[derive(Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct ComplianceFacts {
     pub attempts: i32,
     pub has_detection_time: bool,
@@ -66,18 +71,19 @@ pub(super) struct ComplianceFacts {
     pub violations: [bool; 2],
 }
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) enum SentPage {
     Own(Timestamp),
     /// The summary of a storm, which other incidents share.
     Summary(Timestamp),
 }
 
-/// The open follow-ups of a post-mortem.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct FollowUpFacts {
-    pub(super) count: usize,
-    pub(super) has_due_date: bool,
+/// The object that an incident is about. Sorts like a [`ResourceRef`].
+#[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub(super) struct Subject {
+    pub kind: CompactString,
+    pub name: CompactString,
+    pub namespace: CompactString,
 }
 
 impl IncidentFacts {
@@ -87,13 +93,25 @@ impl IncidentFacts {
         let pages = deliveries
             .calls()
             .map(|entry| (entry.batch.map(Batch::due)).map_or(SentPage::Own(entry.at), SentPage::Summary));
+        let (namespace, subject) = (incident.namespace(), incident.subject());
+        let is_about_others = incident.is_shared() || subject.namespace != namespace;
         Self {
-            created: incident.created(),
+            origin: Origin {
+                created: incident.created(),
+                namespace: namespace.into(),
+                address: is_about_others.then(|| incident.address().into()),
+            },
+            name: NameDigest::of(namespace, incident.name()),
+            subject: Subject {
+                kind: subject.kind.as_str().into(),
+                name: subject.name.as_str().into(),
+                namespace: subject.namespace.as_str().into(),
+            },
             severity: incident.severity().clone(),
             is_open: incident.is_open(),
             ending: incident.ending(),
             has_unknown_cause: certainty == Some(Certainty::Unknown),
-            pages: pages.collect(),
+            pages: BTreeSet::from_iter(pages).into_iter().collect(),
             ..match incident.source_issue() {
                 Some(issue) => Self::of_issue(issue),
                 None => Self::of_share(incident.typed(incident.created())),
@@ -153,10 +171,9 @@ impl IncidentFacts {
         }
     }
 
-    /// Returns the memory of the facts.
+    /// Returns the memory of the facts, if their texts are short.
     pub fn byte_count(&self) -> usize {
-        let texts: usize = self.owner.iter().chain(&self.cause).map(|text| text.len()).sum();
-        size_of::<Self>() + size_of_val(&*self.pages) + texts
+        size_of::<Self>() + size_of_val(&*self.pages)
     }
 
     /// A false alarm is no incident, and a superseded one continues in another.
@@ -170,14 +187,19 @@ impl IncidentFacts {
     }
 }
 
-impl FollowUpFacts {
-    pub fn of(postmortem: &PostMortem) -> Self {
-        let mut open = follow_ups::list(postmortem);
-        open.retain(|follow_up| !follow_up.done);
-        Self {
-            count: open.len(),
-            has_due_date: open.iter().any(|follow_up| follow_up.due.is_some()),
-        }
+impl Subject {
+    pub(super) fn resource(&self) -> opsdeck_api::ResourceRef {
+        wire::resource(&ResourceRef {
+            kind: self.kind.to_string(),
+            name: self.name.to_string(),
+            namespace: self.namespace.to_string(),
+        })
+    }
+}
+
+impl HasOrigin for ReportedIncident<'_> {
+    fn origin(&self) -> &Origin {
+        &self.facts.origin
     }
 }
 
@@ -185,7 +207,7 @@ impl FollowUpFacts {
 impl<'a> From<&'a Issue> for ReportedIncident<'a> {
     fn from(issue: &'a Issue) -> Self {
         let incident = AnyIncident::Stored(issue);
-        let facts = Cow::Owned(Arc::new(IncidentFacts::of(incident, None)));
+        let facts = Reported::Computed(IncidentFacts::of(incident, None).into());
         Self { incident, facts }
     }
 }

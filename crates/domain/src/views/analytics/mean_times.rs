@@ -59,12 +59,11 @@ fn by_day<'a>(
     nanoseconds: impl Fn(&IncidentFacts) -> Option<i128>,
 ) -> Vec<MeanPoint> {
     let mut days: BTreeMap<Date, Mean> = BTreeMap::new();
-    for ReportedIncident { facts, .. } in scope.incidents(incidents) {
+    for ReportedIncident { facts, .. } in scope.select(incidents) {
         if !facts.is_chaos
-            && scope.has_time(facts.created)
             && let Some(took) = nanoseconds(&facts)
         {
-            days.entry(scope.day(facts.created)).or_default().add(took);
+            days.entry(scope.day(facts.origin.created)).or_default().add(took);
         }
     }
     days.into_iter()
@@ -81,6 +80,7 @@ mod tests {
     use super::{mttd, mttr};
     use crate::incidents::record::{annotations::Edit, origin::is_chaos};
     use crate::storage::object::{MANAGED_BY_LABEL, MANAGER};
+    use crate::views::analytics::Origin;
     use crate::views::analytics::{
         Scope,
         generators::{self, all},
@@ -194,7 +194,7 @@ mod tests {
         fn days_add_up_to_period(issues in generators::incidents(), scope in generators::scopes()) {
             let detections = mttd(all(&issues), &scope);
             let repairs = mttr(all(&issues), &scope);
-            let calm = issues.iter().filter(|issue| scope.matches(&***issue) && !is_chaos(issue)).count() as u64;
+            let calm = issues.iter().filter(|issue| scope.matches(&Origin::of(&***issue)) && !is_chaos(issue)).count() as u64;
             let count = |points: &[MeanPoint]| points.iter().map(|point| point.count).sum::<u64>();
             prop_assert_eq!(count(&detections), calm);
             prop_assert!(count(&repairs) <= calm);

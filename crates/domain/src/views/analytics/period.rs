@@ -1,10 +1,10 @@
 //! The period of a report. Reports without explicit dates cover the last days and therefore change
 //! over time.
 
-use super::{ReportedIncident, Scope};
+use super::{HasOrigin, Scope};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::analytics;
-use opsdeck_resources::{Typed, moment::format_exact};
+use opsdeck_resources::moment::format_exact;
 
 const NANOSECOND: SignedDuration = SignedDuration::from_nanos(1);
 
@@ -61,21 +61,8 @@ impl Period {
     }
 
     /// Returns the next time at which one of the objects enters or leaves the period.
-    pub fn next_change<'a, K: Typed>(
-        &self,
-        objects: impl IntoIterator<Item = &'a K>,
-        scope: &Scope,
-    ) -> Option<Timestamp> {
-        self.next_change_at(scope.in_namespaces(objects).map(K::created_or_zero))
-    }
-
-    /// Like [`Self::next_change`], for incidents.
-    pub fn next_incident_change<'a>(
-        &self,
-        incidents: impl Iterator<Item = ReportedIncident<'a>>,
-        scope: &Scope,
-    ) -> Option<Timestamp> {
-        self.next_change_at(scope.incidents(incidents).map(|reported| reported.facts.created))
+    pub fn next_change<R: HasOrigin>(&self, objects: impl IntoIterator<Item = R>, scope: &Scope) -> Option<Timestamp> {
+        self.next_change_at(scope.of_any_time::<R>(objects).map(|it| it.origin().created))
     }
 
     /// Returns the next time at which one of the timestamps enters or leaves the period.
@@ -121,6 +108,8 @@ fn before(end: Timestamp, length: SignedDuration) -> Timestamp {
 #[cfg(test)]
 mod tests {
     use super::Period;
+    use crate::views::analytics::Origin;
+    use crate::views::analytics::ReportedIncident;
     use crate::views::analytics::{
         Scope,
         generators::{self, between, within},
@@ -186,7 +175,7 @@ mod tests {
         assert_eq!(Period::of(&first, 7, noon()).start, Timestamp::MIN);
         let old = incident().with(|issue| issue.metadata.creation_timestamp = None);
         assert_eq!(
-            Period::of(&Scope::default(), 7, noon()).next_change([&*old], &Scope::default()),
+            Period::of(&Scope::default(), 7, noon()).next_change([ReportedIncident::from(&*old)], &Scope::default()),
             None
         );
     }
@@ -194,7 +183,8 @@ mod tests {
     #[test]
     fn object_leaves_after_last_instant() {
         let issue = incident().created("2026-09-20T00:00:00Z");
-        let change = |scope: &Scope, now| Period::of(scope, 7, now).next_change([&*issue], scope);
+        let change =
+            |scope: &Scope, now| Period::of(scope, 7, now).next_change([ReportedIncident::from(&*issue)], scope);
         let leaves = at("2026-09-27T00:00:00Z") + 1.nanosecond();
         assert_eq!(change(&Scope::default(), noon()), Some(leaves));
         assert_eq!(
@@ -224,10 +214,10 @@ mod tests {
             let period = |now| if until_now { Period::until_now(&scope, 7, now) } else { Period::of(&scope, 7, now) };
             let held = |now| -> Vec<String> {
                 let during = period(now).of_objects(&scope);
-                let held = issues.iter().filter(|issue| during.matches(&***issue));
+                let held = issues.iter().filter(|issue| during.matches(&Origin::of(&***issue)));
                 held.map(|issue| format!("{:?}", issue.metadata)).collect()
             };
-            let next = period(noon()).next_change(issues.iter().map(|issue| &**issue), &scope);
+            let next = period(noon()).next_change(issues.iter().map(|issue| ReportedIncident::from(&**issue)), &scope);
             prop_assert!(next.is_none_or(|next| next > noon()));
             let horizon = next.map_or(noon() + 4000.hours(), |next| next - 1.nanosecond());
             let length = horizon.duration_since(noon());

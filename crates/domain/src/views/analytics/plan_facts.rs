@@ -1,36 +1,37 @@
 //! The values that reports read of each remediation plan. Like [those of incidents](super::facts),
 //! they are kept in its row, because they need its record and its incident.
 
-use super::elapsed;
+use super::{
+    elapsed,
+    reported::{HasOrigin, NameDigest, Origin, Reported},
+};
 use crate::{
-    fixes::signature,
+    fixes::{outline, signature},
     incidents::record::{history::is_only_proposed, status},
 };
-use jiff::Timestamp;
+use compact_str::CompactString;
 use opsdeck_resources::{Issue, IssueState, PlanState, RemediationPlan, Typed as _};
-use std::{borrow::Cow, sync::Arc};
 
 /// A plan in a report.
-#[derive(Clone, Debug)]
-pub struct ReportedPlan<'a> {
-    pub plan: &'a RemediationPlan,
-    pub facts: Cow<'a, Arc<PlanFacts>>,
-}
+pub type ReportedPlan<'a> = Reported<'a, PlanFacts>;
 
-#[derive(Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub struct PlanFacts {
-    pub(super) created: Timestamp,
+    pub(super) origin: Origin,
+    pub(super) name: NameDigest,
     pub(super) state: Option<PlanState>,
     pub(super) is_only_proposed: bool,
     /// In nanoseconds. None until the plan has ended.
     pub(super) duration: Option<i128>,
     /// The first action, or the strategy in agentic mode.
-    pub(super) strategy: Box<str>,
-    pub(super) runbook: Option<Box<str>>,
+    pub(super) strategy: CompactString,
+    pub(super) runbook: Option<CompactString>,
     /// None for an undo and for a diagnostic command.
-    pub(super) fix: Option<Box<str>>,
-    /// `namespace/name`.
-    pub(super) incident: Box<str>,
+    pub(super) fix: Option<CompactString>,
+    pub(super) actions: Box<[CompactString]>,
+    pub(super) is_agentic: bool,
+    pub(super) is_request_withdrawn: bool,
+    pub(super) incident: NameDigest,
     /// None if the incident is not stored.
     pub(super) is_incident_resolved: Option<bool>,
 }
@@ -49,38 +50,43 @@ impl PlanFacts {
             None => named_in_strategy(&plan.spec.strategy),
         };
         Self {
-            created: plan.created_or_zero(),
+            origin: Origin::of(plan),
+            name: NameDigest::of(plan.namespace(), plan.name()),
             state: status.map(|status| status.state.clone()),
             is_only_proposed: is_only_proposed(plan),
             duration: times.map(|(started, completed)| elapsed(started, completed)),
             strategy: strategy(plan).into(),
             runbook: runbook.map(Into::into),
             fix: fix.map(Into::into),
-            incident: format!("{}/{}", plan.namespace(), plan.spec.issue_ref.name).into(),
+            actions: plan.spec.actions.iter().map(|it| it.action.as_str().into()).collect(),
+            is_agentic: plan.spec.agentic_mode,
+            is_request_withdrawn: outline(plan).is_some_and(|it| it.is_request_withdrawn()),
+            incident: NameDigest::of(plan.namespace(), &plan.spec.issue_ref.name),
             is_incident_resolved: incident.map(|issue| status::state(issue) == IssueState::Resolved),
         }
     }
 
-    /// Returns the memory of the facts.
+    /// Returns the memory of the facts, if their texts are short.
     pub fn byte_count(&self) -> usize {
-        let texts = [&self.strategy, &self.incident]
-            .into_iter()
-            .chain(&self.runbook)
-            .chain(&self.fix);
-        size_of::<Self>() + texts.map(|text| text.len()).sum::<usize>()
+        size_of::<Self>() + size_of_val(&*self.actions)
     }
 }
 
-impl<'a> ReportedPlan<'a> {
-    pub fn new(plan: &'a RemediationPlan, incident: Option<&Issue>) -> Self {
-        let facts = Cow::Owned(Arc::new(PlanFacts::of(plan, incident)));
-        Self { plan, facts }
+impl HasOrigin for PlanFacts {
+    fn origin(&self) -> &Origin {
+        &self.origin
+    }
+}
+
+impl ReportedPlan<'_> {
+    pub fn new(plan: &RemediationPlan, incident: Option<&Issue>) -> Self {
+        Self::Computed(PlanFacts::of(plan, incident).into())
     }
 }
 
 /// For a plan without an incident.
-impl<'a> From<&'a RemediationPlan> for ReportedPlan<'a> {
-    fn from(plan: &'a RemediationPlan) -> Self {
+impl From<&RemediationPlan> for ReportedPlan<'_> {
+    fn from(plan: &RemediationPlan) -> Self {
         Self::new(plan, None)
     }
 }

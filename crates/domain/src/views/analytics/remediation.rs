@@ -2,20 +2,10 @@
 //! plan: the plan of an open incident counts as failed, and the duration of all plans of an
 //! incident counts for each of its strategies.
 
-use super::{Mean, ReportedPlan, Scope, entry};
+use super::{Mean, ReportedPlan, Scope};
+use foldhash::{HashMap, HashSet};
 use opsdeck_api::analytics::RemediationStat;
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, HashMap},
-};
-
-/// The strategies of one incident.
-#[derive(Default)]
-struct IncidentPlans<'a> {
-    strategies: Vec<&'a str>,
-    is_resolved: bool,
-    duration: Mean,
-}
+use std::{cmp::Reverse, collections::BTreeMap};
 
 /// The results of one strategy or runbook.
 #[derive(Default)]
@@ -31,27 +21,24 @@ pub fn remediation_stats<'a>(
     scope: &Scope,
 ) -> Vec<RemediationStat> {
     let plans: Vec<_> = scope.started_plans(plans).collect();
-    let mut incidents = HashMap::<&str, IncidentPlans<'_>>::with_capacity(plans.len());
-    for ReportedPlan { facts, .. } in &plans {
-        let Some(is_resolved) = facts.is_incident_resolved else {
-            continue;
-        };
-        let incident = incidents.entry(&facts.incident).or_default();
-        incident.is_resolved = is_resolved;
-        incident.strategies.push(&facts.strategy);
+    let mut durations = HashMap::<_, Mean>::with_capacity_and_hasher(plans.len(), Default::default());
+    for facts in &plans {
         if let Some(duration) = facts.duration {
-            incident.duration.add(duration);
+            durations.entry(facts.incident).or_default().add(duration);
         }
     }
-    let mut strategies: BTreeMap<String, Counts> = BTreeMap::new();
-    for mut incident in incidents.into_values() {
-        incident.strategies.sort_unstable();
-        incident.strategies.dedup();
-        for strategy in incident.strategies {
-            let counts = entry(&mut strategies, strategy);
+    let mut counted = HashSet::with_capacity_and_hasher(plans.len(), Default::default());
+    let mut strategies: BTreeMap<&str, Counts> = BTreeMap::new();
+    for facts in &plans {
+        if let Some(is_resolved) = facts.is_incident_resolved
+            && counted.insert((facts.incident, facts.strategy.as_str()))
+        {
+            let counts = strategies.entry(&facts.strategy).or_default();
             counts.total += 1;
-            counts.successful += u64::from(incident.is_resolved);
-            counts.duration.merge(incident.duration);
+            counts.successful += u64::from(is_resolved);
+            counts
+                .duration
+                .merge(durations.get(&facts.incident).copied().unwrap_or_default());
         }
     }
     most_frequent_first(strategies)

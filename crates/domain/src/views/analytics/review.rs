@@ -1,15 +1,12 @@
 //! The review of a period: the figures of the weekly review, with their trends and distributions.
 
 use super::{
-    FollowUpFacts, ReportedIncident, Scope,
+    PostMortemFacts, ReportedIncident, Scope,
+    reported::NameDigest,
     week::{Page, counted, figures, is_long, is_night, open_follow_ups, pages, repeated_causes, retain_since},
 };
-use crate::{
-    formats::duration::later,
-    investigations::record,
-    shares::AnyIncident,
-    storage::{cipher::Cipher, wire},
-};
+use crate::{formats::duration::later, investigations::record, storage::cipher::Cipher};
+use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp, Zoned, civil::Date};
 use opsdeck_api::{
     Silence,
@@ -32,7 +29,7 @@ const MAX_OWNERS: usize = 100;
 #[derive(Debug, Default)]
 pub struct ReviewObjects<'a> {
     pub incidents: Vec<ReportedIncident<'a>>,
-    pub postmortems: Vec<(&'a PostMortem, FollowUpFacts)>,
+    pub postmortems: Vec<(&'a PostMortem, &'a PostMortemFacts)>,
     pub silences: Vec<Silence>,
     /// Those of all owners.
     pub deploys: Vec<DeployCount>,
@@ -44,16 +41,17 @@ pub struct ReviewObjects<'a> {
 
 /// Returns the review of the last `days`. An empty list of owners selects all.
 pub fn review(objects: ReviewObjects<'_>, (scope, wanted): (&Scope, &[String]), days: u32, now: &Zoned) -> Review {
-    let mut incidents: Vec<_> = scope.incidents(objects.incidents).collect();
-    let of_deploys = objects.deploys.iter().filter_map(|it| it.owner.as_deref());
-    let of_incidents = incidents.iter().filter_map(|it| it.facts.owner.as_deref());
-    // `collect` would sort the owners of all incidents.
-    let mut all_owners = BTreeSet::new();
-    all_owners.extend(of_incidents.chain(of_deploys));
+    let mut all_owners = BTreeSet::from_iter(objects.deploys.iter().filter_map(|it| it.owner.as_deref()));
+    let (mut incidents, mut oldest) = (Vec::with_capacity(objects.incidents.len()), None);
+    for reported in objects.incidents.iter().filter(|it| scope.has_namespace_of(*it)) {
+        all_owners.extend(reported.facts.owner.as_deref());
+        oldest = oldest.into_iter().chain([reported.facts.origin.created]).min();
+        if scope.has_owner(wanted, reported) {
+            incidents.push(reported.clone());
+        }
+    }
     let all_owners = all_owners.into_iter().take(MAX_OWNERS).map(str::to_owned).collect();
-    let oldest = incidents.iter().map(|it| it.facts.created).min();
     let periods = periods(days, oldest, now.timestamp());
-    incidents.retain(|it| scope.has_owner(wanted, it));
     let (open_follow_ups, open_follow_up_count) =
         open_follow_ups(objects.postmortems, &incidents, (scope, wanted), MAX_ITEMS, now);
     retain_since(&mut incidents, periods[periods.len() - 1].start);
@@ -88,11 +86,7 @@ pub fn review(objects: ReviewObjects<'_>, (scope, wanted): (&Scope, &[String]), 
         periods: periods.iter().enumerate().map(describe).collect(),
         pages_by_hour,
         repeated_causes: repeated_causes(&incidents, &periods),
-        noisiest: noisiest(
-            counted(&incidents, &periods[0]).map(|reported| reported.incident),
-            &recent,
-            now,
-        ),
+        noisiest: noisiest(counted(&incidents, &periods[0]), &recent, now),
         open_follow_up_count,
         open_follow_ups,
         long_silences: objects
@@ -131,14 +125,14 @@ fn findings(
     incidents: &[ReportedIncident<'_>],
     period: &Range<Timestamp>,
 ) -> FindingCounts {
-    let mut verdicts = BTreeMap::<_, Vec<_>>::new();
+    let mut verdicts = HashMap::<_, Vec<_>>::default();
     for object in insights.iter().filter(|it| period.contains(&it.created_or_zero())) {
         if let Some(run) = record::read(object, cipher)
             && let Some(finding) = run.finding
             && period.contains(&run.started_at)
             && run.incident == object.spec.issue_ref.name
         {
-            let incident = (object.namespace(), object.spec.issue_ref.name.as_str());
+            let incident = NameDigest::of(object.namespace(), &object.spec.issue_ref.name);
             verdicts.entry(incident).or_default().push(finding.verdict);
         }
     }
@@ -146,8 +140,8 @@ fn findings(
     if verdicts.is_empty() {
         return counts;
     }
-    for ReportedIncident { incident, .. } in incidents.iter().filter(|it| it.facts.is_counted()) {
-        let Some(verdicts) = verdicts.get(&(incident.namespace(), incident.name())) else {
+    for ReportedIncident { facts, .. } in incidents.iter().filter(|it| it.facts.is_counted()) {
+        let Some(verdicts) = verdicts.get(&facts.name) else {
             continue;
         };
         for verdict in verdicts {
@@ -177,7 +171,7 @@ fn dates(
         .step_by(step)
         .map(|day| (day, [0; 2]))
         .collect();
-    let starts = counted(incidents, period).map(|it| (it.facts.created, 0));
+    let starts = counted(incidents, period).map(|it| (it.facts.origin.created, 0));
     for (at, column) in starts.chain(
         pages
             .iter()
@@ -197,26 +191,26 @@ fn dates(
 }
 
 fn noisiest<'a>(
-    incidents: impl Iterator<Item = AnyIncident<'a>>,
+    incidents: impl Iterator<Item = &'a ReportedIncident<'a>>,
     pages: &[Page<'a>],
     now: &Zoned,
 ) -> Vec<NoisyResource> {
-    let mut counts = BTreeMap::<_, NoisyResource>::new();
-    for incident in incidents {
-        counts.entry(incident.subject()).or_default().incidents += 1;
+    let mut counts = HashMap::<_, NoisyResource>::default();
+    for ReportedIncident { facts, .. } in incidents {
+        counts.entry(&facts.subject).or_default().incidents += 1;
     }
-    for &(at, incident) in pages {
-        let count = counts.entry(incident.subject()).or_default();
+    for &(at, facts) in pages {
+        let count = counts.entry(&facts.subject).or_default();
         count.pages += 1;
         count.pages_at_night += u64::from(is_night(at, now));
     }
     let mut counts: Vec<_> = counts.into_iter().collect();
-    counts.sort_by_key(|(_, it)| Reverse((it.pages, it.pages_at_night, it.incidents)));
+    counts.sort_by_key(|(subject, it)| (Reverse((it.pages, it.pages_at_night, it.incidents)), *subject));
     let named = counts
         .into_iter()
         .take(MAX_ITEMS)
         .map(|(resource, count)| NoisyResource {
-            resource: wire::resource(resource),
+            resource: resource.resource(),
             ..count
         });
     named.collect()

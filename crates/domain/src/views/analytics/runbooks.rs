@@ -27,7 +27,7 @@ fn results<'a>(
     name: fn(&PlanFacts) -> Option<&str>,
 ) -> Vec<RemediationStat> {
     let mut results: BTreeMap<String, Counts> = BTreeMap::new();
-    for ReportedPlan { facts, .. } in scope.started_plans(plans) {
+    for facts in scope.started_plans(plans) {
         let Some(name) = name(&facts) else { continue };
         let is_successful = match facts.state {
             Some(PlanState::Completed) => true,

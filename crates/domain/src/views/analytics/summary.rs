@@ -1,13 +1,10 @@
 //! The numbers on the overview page.
 
-use super::{ReportedIncident, ReportedPlan, Scope, increment};
+use super::{ApprovalFacts, PostMortemFacts, Reported, ReportedIncident, ReportedPlan, Scope, increment};
 use crate::monitoring::slo;
+use foldhash::HashSet;
 use opsdeck_api::analytics::AnalyticsSummary;
-use opsdeck_resources::{
-    ApprovalRequest, ApprovalState, IssueState, PlanState, PostMortem, PostMortemState, Runbook, ServiceLevelObjective,
-    Severity,
-};
-use std::collections::HashSet;
+use opsdeck_resources::{ApprovalState, IssueState, PlanState, Runbook, ServiceLevelObjective, Severity};
 
 /// The objects for the summary, in any order.
 #[derive(Clone, Debug)]
@@ -25,33 +22,27 @@ pub fn summary<'a>(
     objects: SummaryObjects<
         impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
         impl IntoIterator<Item: Into<ReportedPlan<'a>>>,
-        impl IntoIterator<Item = &'a PostMortem>,
+        impl IntoIterator<Item: Into<Reported<'a, PostMortemFacts>>>,
         impl IntoIterator<Item = &'a Runbook>,
         impl IntoIterator<Item = &'a ServiceLevelObjective>,
-        impl IntoIterator<Item = &'a ApprovalRequest>,
+        impl IntoIterator<Item: Into<Reported<'a, ApprovalFacts>>>,
     >,
     scope: &Scope,
 ) -> AnalyticsSummary {
     let mut figures = AnalyticsSummary::default();
     count_issues(objects.issues, scope, &mut figures);
     count_plans(objects.plans, scope, &mut figures);
-    for postmortem in scope.select(objects.postmortems) {
-        let owed = postmortem
-            .status
-            .as_ref()
-            .is_some_and(|status| status.requires_human_action && status.state != PostMortemState::Closed);
+    for facts in scope.select::<Reported<'_, PostMortemFacts>>(objects.postmortems) {
         figures.total_post_mortems += 1;
-        figures.post_mortems_requiring_human_action += u64::from(owed);
+        figures.post_mortems_requiring_human_action += u64::from(facts.requires_action);
     }
     figures.total_runbooks = scope.in_namespaces(objects.runbooks).count() as u64;
     for objective in scope.in_namespaces(objects.objectives) {
         figures.total_slos += 1;
         figures.slos_at_risk += u64::from(slo::at_risk(objective));
     }
-    let states = scope
-        .in_namespaces(objects.approvals)
-        .map(ApprovalRequest::current_state);
-    figures.pending_approvals = states.filter(|state| *state == ApprovalState::Pending).count() as u64;
+    let requests = scope.of_any_time::<Reported<'_, ApprovalFacts>>(objects.approvals);
+    figures.pending_approvals = requests.filter(|it| it.state == ApprovalState::Pending).count() as u64;
     figures
 }
 
@@ -61,7 +52,7 @@ fn count_issues<'a>(
     figures: &mut AnalyticsSummary,
 ) {
     let mut risk = 0.0;
-    for ReportedIncident { facts, .. } in scope.select_incidents(issues) {
+    for ReportedIncident { facts, .. } in scope.select(issues) {
         risk += f64::from(facts.risk_score);
         figures.total_issues += 1;
         figures.resolved_issues += u64::from(facts.state == Some(IssueState::Resolved));
@@ -81,15 +72,14 @@ fn count_plans<'a>(
     scope: &Scope,
     figures: &mut AnalyticsSummary,
 ) {
-    let plans: Vec<_> = scope.started_plans(plans).collect();
-    let mut remedied = HashSet::with_capacity(plans.len());
-    for ReportedPlan { facts, .. } in &plans {
+    let mut remedied = HashSet::default();
+    for facts in scope.started_plans(plans) {
         figures.total_remediations += 1;
         figures.successful_remediations += u64::from(facts.state == Some(PlanState::Completed));
         figures.failed_remediations +=
             u64::from(matches!(facts.state, Some(PlanState::Failed | PlanState::RolledBack)));
         if let Some(is_resolved) = facts.is_incident_resolved
-            && remedied.insert(&facts.incident)
+            && remedied.insert(facts.incident)
         {
             figures.remediated_issues += 1;
             figures.resolved_by_remediation += u64::from(is_resolved);
@@ -100,6 +90,7 @@ fn count_plans<'a>(
 #[cfg(test)]
 mod tests {
     use super::{SummaryObjects, summary};
+    use crate::views::analytics::Origin;
     use crate::views::analytics::{
         Scope,
         generators::{self, all, between, find, within},
@@ -269,7 +260,7 @@ mod tests {
             issues in generators::incidents(), plans in generators::plans(), scope in generators::scopes(),
         ) {
             let has_failed = |issue: &Issue| issue.status.as_ref().is_some_and(|it| it.state == IssueState::Failed);
-            let failed = issues.iter().filter(|issue| scope.matches(&***issue) && has_failed(issue)).count() as u64;
+            let failed = issues.iter().filter(|issue| scope.matches(&Origin::of(&***issue)) && has_failed(issue)).count() as u64;
             let figures = SummaryData { issues, plans, ..SummaryData::default() }.figures(&scope);
             prop_assert_eq!(figures.open_issues + figures.resolved_issues + failed, figures.total_issues);
             prop_assert_eq!(figures.severity_breakdown.values().sum::<u64>(), figures.total_issues);

@@ -1,10 +1,11 @@
 //! Resources with the most incidents.
 
-use super::{ReportedIncident, Scope};
+use super::{ReportedIncident, Scope, facts::Subject};
+use foldhash::HashMap;
 use jiff::Timestamp;
 use opsdeck_api::analytics::TopResource;
 use opsdeck_resources::moment;
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::cmp::Reverse;
 
 /// Returns resources by number of incidents, then by kind, namespace and name.
 pub fn top_resources<'a>(
@@ -12,25 +13,23 @@ pub fn top_resources<'a>(
     limit: usize,
     scope: &Scope,
 ) -> Vec<TopResource> {
-    let mut resources: BTreeMap<(&str, &str, &str), (u64, Timestamp)> = BTreeMap::new();
-    for ReportedIncident { incident, facts } in scope.select_incidents(issues) {
-        let resource = incident.subject();
-        let (count, last) = resources
-            .entry((&resource.kind, &resource.namespace, &resource.name))
-            .or_insert((0, facts.created));
+    let mut resources = HashMap::<Subject, (u64, Timestamp)>::default();
+    for ReportedIncident { facts, .. } in scope.select(issues) {
+        let (count, last) = (resources.entry(facts.subject.clone())).or_insert((0, facts.origin.created));
         *count += 1;
-        *last = facts.created.max(*last);
+        *last = facts.origin.created.max(*last);
     }
     let mut resources: Vec<_> = resources.into_iter().collect();
-    // A stable sort keeps equal resources in the order of the map.
-    resources.sort_by_key(|(_, (count, _))| Reverse(*count));
+    resources.sort_by_cached_key(|(it, (count, _))| {
+        (Reverse(*count), [&it.kind, &it.namespace, &it.name].map(Clone::clone))
+    });
     resources.truncate(limit);
     resources
         .into_iter()
-        .map(|((kind, namespace, name), (count, last))| TopResource {
-            kind: kind.to_owned(),
-            name: name.to_owned(),
-            namespace: namespace.to_owned(),
+        .map(|(Subject { kind, name, namespace }, (count, last))| TopResource {
+            kind: kind.into(),
+            name: name.into(),
+            namespace: namespace.into(),
             incident_count: count,
             last_incident: moment::format(last),
         })
@@ -40,6 +39,7 @@ pub fn top_resources<'a>(
 #[cfg(test)]
 mod tests {
     use super::top_resources;
+    use crate::views::analytics::Origin;
     use crate::views::analytics::{
         Scope,
         generators::{self, all, within},
@@ -97,7 +97,7 @@ mod tests {
         #[test]
         fn limit_truncates_the_list(issues in generators::incidents(), scope in generators::scopes(), limit in 0..6usize) {
             let whole = top_resources(all(&issues), usize::MAX, &scope);
-            let counted = issues.iter().filter(|issue| scope.matches(&***issue)).count() as u64;
+            let counted = issues.iter().filter(|issue| scope.matches(&Origin::of(&***issue))).count() as u64;
             prop_assert_eq!(whole.iter().map(|row| row.incident_count).sum::<u64>(), counted);
             prop_assert!(whole.is_sorted_by(|a, b| a.incident_count >= b.incident_count));
             prop_assert_eq!(&top_resources(all(&issues), limit, &scope)[..], &whole[..limit.min(whole.len())]);

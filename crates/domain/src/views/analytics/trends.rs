@@ -20,8 +20,8 @@ pub fn trends<'a>(
     scope: &Scope,
 ) -> Vec<TrendPoint> {
     let mut buckets: BTreeMap<Date, BTreeMap<String, u64>> = BTreeMap::new();
-    for ReportedIncident { facts, .. } in scope.select_incidents(issues) {
-        let day = scope.day(facts.created);
+    for ReportedIncident { facts, .. } in scope.select(issues) {
+        let day = scope.day(facts.origin.created);
         let start = match bucket {
             Bucket::Day => day,
             Bucket::Week => upstream_week(day),
@@ -51,6 +51,7 @@ fn upstream_week(day: Date) -> Date {
 #[cfg(test)]
 mod tests {
     use super::{Bucket, trends};
+    use crate::views::analytics::Origin;
     use crate::views::analytics::{Scope, generators};
     use opsdeck_resources::Issue;
     use opsdeck_testkit::fixtures::incident;
@@ -96,7 +97,7 @@ mod tests {
     proptest! {
         #[test]
         fn each_incident_counts_once(issues in generators::incidents(), scope in generators::scopes()) {
-            let held = issues.iter().filter(|issue| scope.matches(&***issue)).count() as u64;
+            let held = issues.iter().filter(|issue| scope.matches(&Origin::of(&***issue))).count() as u64;
             for bucket in [Bucket::Day, Bucket::Week] {
                 let points = trends(issues.iter().map(|issue| &**issue), bucket, &scope);
                 prop_assert_eq!(points.iter().map(|point| point.total).sum::<u64>(), held);

@@ -1,6 +1,6 @@
 //! The weekly review: its figures, and its text for messages and the terminal.
 
-use super::{FollowUpFacts, Mean, ReportedIncident, Scope, facts::SentPage};
+use super::{IncidentFacts, Mean, PostMortemFacts, ReportedIncident, Scope, facts::SentPage};
 use crate::{
     formats::{
         duration::{self, later},
@@ -8,9 +8,8 @@ use crate::{
     },
     incidents::record::ending::Ending,
     postmortem::follow_ups,
-    shares::AnyIncident,
-    storage::wire,
 };
+use foldhash::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::{
     ResourceRef, Silence,
@@ -18,12 +17,7 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::Cause;
 use opsdeck_resources::{PostMortem, Typed as _, moment};
-use std::{
-    cell::LazyCell,
-    cmp::Reverse,
-    collections::{BTreeMap, HashSet},
-    ops::Range,
-};
+use std::{cell::LazyCell, cmp::Reverse, collections::BTreeMap, ops::Range};
 
 const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
 const MAX_CAUSES: usize = 20;
@@ -35,13 +29,13 @@ const MAX_QUOTED_CHARS: usize = 80;
 /// Returns the review of the namespaces of `scope`. An empty list of owners selects all.
 pub fn week<'a>(
     incidents: impl IntoIterator<Item: Into<ReportedIncident<'a>>>,
-    postmortems: impl IntoIterator<Item = (&'a PostMortem, FollowUpFacts)>,
+    postmortems: impl IntoIterator<Item = (&'a PostMortem, &'a PostMortemFacts)>,
     mut silences: Vec<Silence>,
     (scope, owners): (&Scope, &[String]),
     now: &Zoned,
 ) -> WeekReview {
     let mut incidents: Vec<_> = scope
-        .incidents(incidents)
+        .of_any_time::<ReportedIncident<'a>>(incidents)
         .filter(|it| it.facts.has_owner(owners))
         .collect();
     let (open_follow_ups, _) = open_follow_ups(postmortems, &incidents, (scope, owners), MAX_FOLLOW_UPS, now);
@@ -72,21 +66,20 @@ pub(super) fn is_long(silence: &Silence, scope: &Scope) -> bool {
 }
 
 /// The time of a page, and its incident.
-pub(super) type Page<'a> = (Timestamp, AnyIncident<'a>);
+pub(super) type Page<'a> = (Timestamp, &'a IncidentFacts);
 
-/// One event on several channels is one page, and so is the summary of a storm.
-pub(super) fn pages<'a>(incidents: &[ReportedIncident<'a>]) -> Vec<Page<'a>> {
-    let mut pages = BTreeMap::new();
-    for ReportedIncident { incident, facts } in incidents {
+/// The summary of a storm is one page.
+pub(super) fn pages<'a>(incidents: &'a [ReportedIncident<'a>]) -> Vec<Page<'a>> {
+    let (mut pages, mut summaries) = (Vec::new(), HashSet::default());
+    for ReportedIncident { facts, .. } in incidents {
         for page in &facts.pages {
-            let key = match *page {
-                SentPage::Own(at) => (at, Some((incident.namespace(), incident.name()))),
-                SentPage::Summary(at) => (at, None),
-            };
-            pages.entry(key).or_insert(*incident);
+            match *page {
+                SentPage::Summary(at) if !summaries.insert(at) => {}
+                SentPage::Own(at) | SentPage::Summary(at) => pages.push((at, &**facts)),
+            }
         }
     }
-    pages.into_iter().map(|((at, _), incident)| (at, incident)).collect()
+    pages
 }
 
 pub(super) fn is_night(at: Timestamp, now: &Zoned) -> bool {
@@ -100,7 +93,7 @@ pub(super) fn figures(
     now: &Zoned,
 ) -> WeekFigures {
     let (mut figures, mut repair) = (WeekFigures::default(), Mean::default());
-    for ReportedIncident { facts, .. } in incidents.iter().filter(|it| week.contains(&it.facts.created)) {
+    for ReportedIncident { facts, .. } in created_in(incidents, week) {
         figures.dismissed += u64::from(facts.ending == Some(Ending::Dismissed));
         figures.incidents += u64::from(facts.is_counted());
         if let Some(took) = facts.time_to_repair {
@@ -115,25 +108,31 @@ pub(super) fn figures(
     figures
 }
 
-/// Removes the chaos experiments, and the incidents that have ended before a time.
+/// Removes the chaos experiments, and the incidents that have ended before a time. Sorts the
+/// others for [`created_in`].
 pub(super) fn retain_since(incidents: &mut Vec<ReportedIncident<'_>>, start: Timestamp) {
     incidents.retain(|it| !it.facts.is_chaos && it.facts.resolved_at.is_none_or(|at| at >= start));
+    incidents.sort_by_key(|it| Reverse(it.facts.origin.created));
+}
+
+/// `incidents` are sorted by their creation, newest first.
+fn created_in<'a>(incidents: &'a [ReportedIncident<'a>], period: &Range<Timestamp>) -> &'a [ReportedIncident<'a>] {
+    let position = |time| incidents.partition_point(|it| it.facts.origin.created >= time);
+    &incidents[position(period.end)..position(period.start)]
 }
 
 pub(super) fn counted<'a>(
     incidents: &'a [ReportedIncident<'a>],
     period: &'a Range<Timestamp>,
 ) -> impl Iterator<Item = &'a ReportedIncident<'a>> {
-    incidents
-        .iter()
-        .filter(move |it| period.contains(&it.facts.created) && it.facts.is_counted())
+    created_in(incidents, period).iter().filter(|it| it.facts.is_counted())
 }
 
 /// Returns the list that Analytics, the terminal and the weekly message share.
 pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Range<Timestamp>]) -> Vec<CauseCount> {
     let mut counts = BTreeMap::<&str, CauseCount>::new();
     for (age, period) in periods.iter().take(2).enumerate() {
-        for ReportedIncident { incident, facts } in counted(incidents, period) {
+        for ReportedIncident { facts, .. } in counted(incidents, period) {
             let Some(cause) = &facts.cause else { continue };
             let count = counts.entry(cause).or_default();
             if age > 0 {
@@ -141,10 +140,10 @@ pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Ran
                 continue;
             }
             count.incidents += 1;
-            let subject = incident.subject();
-            let has_room = count.names.len() < MAX_NAMES && !count.names.contains(&subject.name);
+            let subject = &facts.subject;
+            let has_room = count.names.len() < MAX_NAMES && count.names.iter().all(|it| *it != *subject.name);
             if has_room && !ResourceRef::is_group_kind(&subject.kind) {
-                count.names.push(subject.name.clone());
+                count.names.push(subject.name.to_string());
             }
         }
     }
@@ -165,18 +164,18 @@ pub(super) fn repeated_causes(incidents: &[ReportedIncident<'_>], periods: &[Ran
 }
 
 fn causes_by_object(incidents: &[ReportedIncident<'_>], weeks: &[Range<Timestamp>; 2]) -> Vec<RepeatedCause> {
-    let mut counts = BTreeMap::<_, [u64; 2]>::new();
+    let mut counts = HashMap::<_, [u64; 2]>::default();
     for (age, week) in weeks.iter().enumerate() {
-        for ReportedIncident { incident, facts } in counted(incidents, week) {
+        for ReportedIncident { facts, .. } in counted(incidents, week) {
             if let Some(cause) = facts.cause.as_deref() {
-                counts.entry((incident.subject(), cause)).or_default()[age] += 1;
+                counts.entry((&facts.subject, cause)).or_default()[age] += 1;
             }
         }
     }
     let mut counts = Vec::from_iter(counts.into_iter().filter(|(_, [new, old])| *new > 0 && new + old > 1));
-    counts.sort_by_key(|(_, counts)| Reverse(*counts));
+    counts.sort_by_key(|(key, counts)| (Reverse(*counts), *key));
     let causes = counts.into_iter().map(|((resource, cause), weeks)| RepeatedCause {
-        resource: wire::resource(resource),
+        resource: resource.resource(),
         cause: cause.to_owned(),
         this_week: weeks[0],
         last_week: weeks[1],
@@ -187,21 +186,20 @@ fn causes_by_object(incidents: &[ReportedIncident<'_>], weeks: &[Range<Timestamp
 /// Returns the first open follow-ups by date, and the number of all. `incidents` are those of the
 /// owners.
 pub(super) fn open_follow_ups<'a>(
-    postmortems: impl IntoIterator<Item = (&'a PostMortem, FollowUpFacts)>,
+    postmortems: impl IntoIterator<Item = (&'a PostMortem, &'a PostMortemFacts)>,
     incidents: &[ReportedIncident<'_>],
     (scope, owners): (&Scope, &[String]),
     limit: usize,
     now: &Zoned,
 ) -> (Vec<OpenFollowUp>, usize) {
-    let names = incidents.iter().map(|it| (it.incident.namespace(), it.incident.name()));
-    let names = LazyCell::new(|| names.collect::<HashSet<_>>());
-    let is_owned = |it: &PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
+    let names = LazyCell::new(|| HashSet::from_iter(incidents.iter().map(|it| it.facts.name)));
+    let is_owned = |facts: &PostMortemFacts| owners.is_empty() || names.contains(&facts.incident);
     let (mut all, mut count, today) = (Vec::new(), 0, now.date().to_string());
     for (postmortem, facts) in postmortems {
-        if facts.count == 0 || !scope.has_namespace(postmortem) || !is_owned(postmortem) {
+        if facts.open_follow_ups == 0 || !scope.has_namespace_of(facts) || !is_owned(facts) {
             continue;
         }
-        count += facts.count;
+        count += facts.open_follow_ups;
         // Without a date, these would follow all that are listed already.
         if all.len() >= limit && !facts.has_due_date {
             continue;

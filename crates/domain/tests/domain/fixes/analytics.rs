@@ -50,7 +50,7 @@ fn withdrawn_request_is_counted_apart() {
         issues: Vec::<&opsdeck_resources::Issue>::new(),
         plans: [&object],
         approvals: [&request],
-        events: [],
+        events: Vec::<&opsdeck_resources::AuditEvent>::new(),
         slas: [],
     };
     let counts = compliance(objects, &scope, &Period::of(&scope, 7, noon())).approval_metrics;

@@ -1,8 +1,10 @@
 //! The row of an approval request.
 
 use super::incident::urgency;
+use crate::catalog::row::Facts;
 use crate::catalog::{Context, Indexed, Project, Projection};
 use opsdeck_api::incident::NUMBER_LABEL;
+use opsdeck_domain::views::analytics::ApprovalFacts;
 use opsdeck_domain::{
     access::tenancy,
     drills::{
@@ -100,6 +102,7 @@ impl Project for ApprovalRequest {
             .text(actions)
             .urgency(urgency(!is_undecided, &severity))
             .until(context.evaluate(self).next_change(catalog.now))
+            .facts(Facts::Approval(ApprovalFacts::of(self).into()))
             .flag("waiting", is_undecided)
             .flag("expired", item.expired)
             .flag("running", is_running)

@@ -1,12 +1,14 @@
 //! List item of audit events.
 
 use super::{Context, Project, Projection};
+use crate::catalog::row::Facts;
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
     audit::{AuditEventItem, type_label},
     phrase,
 };
+use opsdeck_domain::views::analytics::AuditFacts;
 use opsdeck_domain::{
     access::{audit::person_of, principal::person_id},
     fixes::reported,
@@ -125,6 +127,7 @@ impl Project for AuditEvent {
             .fold(projection, |projection, incident| {
                 projection.filter_value("issue", incident)
             })
+            .facts(Facts::Audit(AuditFacts::of(self).into()))
             .filter_value("actor", item.actor_name)
             .filter_value("type", item.event_type)
             .filter_value("severity", item.severity)

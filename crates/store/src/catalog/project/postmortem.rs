@@ -14,7 +14,7 @@ use opsdeck_domain::{
     postmortem::{content, editing, follow_ups, redacted, review_notes},
     shares::AnyIncident,
     storage::{object::is_managed, wire},
-    views::analytics::FollowUpFacts,
+    views::analytics::PostMortemFacts,
 };
 use opsdeck_resources::{Typed as _, moment, post_mortem::PostMortem, vocabulary::PostMortemState};
 
@@ -119,7 +119,7 @@ impl Project for PostMortem {
                 &item.summary,
                 &format!("{}/{}", item.resource.kind, item.resource.name),
             ])
-            .facts(Facts::PostMortem(FollowUpFacts::of(self)))
+            .facts(Facts::PostMortem(PostMortemFacts::of(self).into()))
             .urgency(urgency(closed, &self.spec.severity))
             .filter_value("severity", item.severity)
             .filter_value("state", item.state)

@@ -165,6 +165,7 @@ fn sort_reads_only_changed_items_again() {
     let reads = Cell::new(0);
     let sorted = |table: &crate::catalog::Table<Thing>, order, language| {
         let source = SortSource {
+            can_differ: &|_| false,
             item: &|row: &Row<Thing>| row.item.clone(),
             complete: &|item| {
                 reads.set(reads.get() + 1);
@@ -187,6 +188,52 @@ fn sort_reads_only_changed_items_again() {
 }
 
 #[test]
+fn sort_keeps_no_order_that_depends_on_the_caller() {
+    let thing = |name, score| Thing {
+        score,
+        ..Thing::named("ops", name, 1)
+    };
+    let table = loaded([thing("a", 1), thing("b", 3), thing("c", 5)], at(0));
+    let sorted = |score_of_b: i32| {
+        let source = SortSource {
+            can_differ: &|row: &Row<Thing>| row.name() == "b",
+            item: &|_| format!(r#"{{"riskScore":{score_of_b}}}"#).into(),
+            ..SortSource::OWN_ITEMS
+        };
+        let page = table.page_sorted_as(&Selection::default().sorted(Sort::parse("riskScore")), (1, 10), &source);
+        String::from_iter(page.unwrap().rows.iter().map(|row| row.name()))
+    };
+    assert_eq!([0, 9, 2].map(sorted), ["bac", "acb", "abc"]);
+}
+
+#[test]
+fn search_and_sort_follow_writes_in_any_block() {
+    let thing = |number: i64, score| Thing {
+        score,
+        ..Thing::named("ops", &format!("thing-{number:03}"), number)
+    };
+    let mut table = loaded((0..200).map(|number| thing(number, 1)), at(0));
+    let first = |table: &crate::catalog::Table<Thing>, text| {
+        let page = table.page(
+            &Selection::default().search(text).sorted(Sort::parse("-riskScore")),
+            1,
+            1,
+        );
+        let page = page.unwrap();
+        (page.total, page.rows[0].name().to_owned())
+    };
+    assert_eq!(first(&table, "thing-0"), (100, "thing-099".into()));
+    let before = table.clone();
+    apply(&mut table, vec![thing(7, 9)], at(0));
+    assert_eq!(first(&table, "thing-0"), (100, "thing-007".into()));
+    table.remove("ops", "thing-007");
+    assert_eq!(first(&table, "thing-0"), (99, "thing-099".into()));
+    apply(&mut table, vec![thing(200, 2)], at(0));
+    assert_eq!(first(&table, "thing-2"), (1, "thing-200".into()));
+    assert_eq!(first(&before, "thing-0"), (100, "thing-099".into()));
+}
+
+#[test]
 fn sample_spans_the_table() {
     let table = loaded(
         (0..10).map(|second| Thing::named("ops", &second.to_string(), second)),
@@ -194,6 +241,22 @@ fn sample_spans_the_table() {
     );
     let sample = |count| String::from_iter(table.sample(count).map(|row| row.name()));
     assert_eq!([sample(4), sample(32)], ["9630", "9876543210"]);
+}
+
+#[test]
+fn sample_by_age_counts_rows_since_any_time() {
+    let things = (0..3000).map(|second| Thing::named("ops", &second.to_string(), second));
+    let table = loaded(things, at(0));
+    let sample = table.sample_by_age();
+    assert!(sample.len() < 600, "{}", sample.len());
+    for newer in [1, 150, 777, 3000] {
+        let recent = sample
+            .iter()
+            .filter(|(row, _)| row.key().time.0 >= at(3000 - newer as i64));
+        let count: usize = recent.map(|(_, count)| count).sum();
+        assert!((newer - newer / 100..=newer).contains(&count), "{count} of {newer}");
+    }
+    assert_eq!(sample.last().unwrap().0.name(), "0");
 }
 
 #[test]
