@@ -62,8 +62,8 @@ impl ApiRequest {
         Ok(incidents.page(selection, page, (&stored, &shares))?)
     }
 
-    /// Returns whether a row is sorted by its translated item. Translating an item takes 15 times as
-    /// long as sorting it, and the dashboard itself translates most titles.
+    /// Returns whether a row is sorted by its translated item. Translating an item takes 15 times
+    /// as long as sorting it, and the dashboard itself translates most titles.
     fn has_translated_title(&self, row: IncidentRow<'_>) -> bool {
         let incident = row.incident();
         self.wants_portuguese() && incident.cause().is_some() && cause_in_title(incident).is_none()

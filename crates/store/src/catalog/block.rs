@@ -2,9 +2,9 @@
 //!
 //! Rows are scattered over the heap, so a scan of them mostly waits for memory. A table is
 //! therefore divided into blocks of neighboring slots. The first query that needs it makes a block
-//! keep a compact form of its rows: their trigrams, their order, or a copy of their facts. Each form
-//! is computed from the rows of the block alone. Any write to a row replaces its block with an empty
-//! one, so nothing is ever outdated, and the next query reads only that block's rows again.
+//! keep a compact form of its rows: their trigrams, their order, or a copy of their facts. Each
+//! form is computed from the rows of the block alone. Any write to a row replaces its block with an
+//! empty one, so nothing is ever outdated, and the next query reads only that block's rows again.
 
 use super::{
     row::{Facts, Row},

@@ -89,7 +89,7 @@ impl Selection {
         self
     }
 
-    /// Returns whether the query can read every row, which takes long. It does if the blocks are new.
+    /// Returns whether the query reads every row of an empty block, which can take long.
     pub fn reads_all_rows(&self) -> bool {
         !self.words.is_empty() || matches!(self.sort, Sort::Fields(_))
     }

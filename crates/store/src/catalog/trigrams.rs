@@ -69,7 +69,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_text_with_the_word_is_a_candidate(
+        fn matching_texts_are_candidates(
             texts in prop::collection::vec("[abcé ]{0,12}", 0..200),
             word in "[abcé]{1,5}",
         ) {

@@ -1,4 +1,4 @@
-//! What the facts of all kinds have in common.
+//! The types that the facts of all kinds share.
 //!
 //! A report adds up the facts of many thousand objects. Following a pointer takes longer than
 //! anything else that it does with one, so facts keep their short texts inline.

@@ -188,7 +188,7 @@ fn sort_reads_only_changed_items_again() {
 }
 
 #[test]
-fn sort_keeps_no_order_that_depends_on_the_caller() {
+fn each_caller_gets_own_order() {
     let thing = |name, score| Thing {
         score,
         ..Thing::named("ops", name, 1)
@@ -207,7 +207,7 @@ fn sort_keeps_no_order_that_depends_on_the_caller() {
 }
 
 #[test]
-fn search_and_sort_follow_writes_in_any_block() {
+fn search_and_sort_follow_writes() {
     let thing = |number: i64, score| Thing {
         score,
         ..Thing::named("ops", &format!("thing-{number:03}"), number)
@@ -244,7 +244,7 @@ fn sample_spans_the_table() {
 }
 
 #[test]
-fn sample_by_age_counts_rows_since_any_time() {
+fn sample_counts_recent_rows() {
     let things = (0..3000).map(|second| Thing::named("ops", &second.to_string(), second));
     let table = loaded(things, at(0));
     let sample = table.sample_by_age();
