@@ -42,7 +42,7 @@ docs_of() {
     chart_readme) echo deploy/chart/README.md ;;
     alerting) echo docs/how-to/prometheus.md ;;
     tutorial | upgrade | image) echo docs/tutorial/{first-fix,team}.md ;;
-    real_node) echo docs/tutorial/{first-fix,team}.md docs/how-to/{clusters,install}.md conformance/README.md ;;
+    real_node) echo docs/tutorial/{first-fix,team}.md docs/how-to/{clusters,install,operations,sign-in}.md conformance/README.md ;;
   esac
 }
 

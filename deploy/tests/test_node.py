@@ -1,6 +1,6 @@
 """Tests the Helm chart on a real node: `make test-node`.
 
-The tests share one release. The first two use it as it was installed. Each of the others starts by
+The tests share one release. The first three use it as it was installed. Each of the others starts by
 setting all of its values, and the last one uninstalls it.
 """
 
@@ -10,7 +10,8 @@ from pathlib import Path
 
 import drills
 import pytest
-from helpers import IMAGE, Receiver, Release, objects, reset_cluster, run, wait_for
+import requests
+from helpers import IMAGE, REQUEST_TIMEOUT, Receiver, Release, objects, reset_cluster, run, wait_for
 
 DOCUMENTED_IMAGE = "registry.example.com/opsdeck"
 
@@ -51,6 +52,26 @@ def test_documented_approval_is_decided(release, tmp_path):
     wait_for(lambda: objects("approvalrequests")[0]["status"]["state"], "Approved")
     wait_for(lambda: objects("approvalpolicies")[0].get("status", {}).get("totalApproved"), 1)
     assert "Opsdeck decides approvals." in browser.request("GET", "/").text
+
+
+def test_documented_reset_and_restore_of_keys(release, tmp_path):
+    def documented(page, pattern):
+        [command] = re.findall(pattern, Path(page).read_text(), re.MULTILINE)
+        return run(f"cd {tmp_path}\n{command}").strip()
+
+    def accept(key):
+        urls = [f"http://{ip}:8090/api/v1/whoami" for ip in release.pod_addresses()]
+        return {requests.get(url, headers={"X-API-Key": key}, timeout=REQUEST_TIMEOUT).ok for url in urls}
+
+    documented("docs/how-to/operations.md", r"^kubectl .* > api-keys.json$")
+    new_key = documented("docs/how-to/sign-in.md", r"^kubectl .* keys reset-admin$")
+    # Faster attempts would reach the limit for invalid keys.
+    wait_for(lambda: accept(new_key), {True}, interval=3)
+    assert accept(release.key) == {False}
+
+    documented("docs/how-to/operations.md", r"^kubectl .* patch secret opsdeck-keys .*\n.*\nEND$")
+    wait_for(lambda: accept(release.key), {True}, interval=3)
+    assert accept(new_key) == {False}
 
 
 def test_pods_serve_https_and_protect_metrics(release, tmp_path):
