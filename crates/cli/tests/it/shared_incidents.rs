@@ -32,6 +32,12 @@ impl Preview {
     async fn with_fixes() -> Self {
         let preview = Self::start().await;
         wait_until("each member has a fix", async || preview.members(ADMIN)["waiting"] == 4).await;
+        // The controller creates the request of a waiting fix a moment later.
+        for member in items(&preview.members(ADMIN)) {
+            let (namespace, name) = (&member["fix"]["namespace"], &member["fix"]["approval"]["name"]);
+            let path = format!("/api/v1/approvals/{}?namespace={}", text(name), text(namespace));
+            wait_until(&path, async || preview.send(ADMIN, "GET", &path, "").status == 200).await;
+        }
         preview
     }
 
