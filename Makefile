@@ -57,7 +57,7 @@ dist: ## Write the release archive to target/dist
 
 test: ## Run the Rust, conformance and browser tests, and the quick lints; leave stages out with SKIP_STAGES=e2e
 	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
-	@echo "== After make run, this takes about 26 minutes on 2 slow cores."
+	@echo "== After make run, this takes about 45 minutes on 2 slow cores."
 	@scripts/test.sh $(TESTS)
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
