@@ -8,6 +8,7 @@ import sys
 from opsdeck_client import AuthenticatedClient
 from opsdeck_client.api.approvals import approve_approval, list_approvals
 from opsdeck_client.api.incidents import list_incidents
+from opsdeck_client.api.postmortems import list_postmortems
 from opsdeck_client.models import ErrorBody, ListApprovalItem, ListIncidentItem, SingleApprovalItem, VoteBody
 from opsdeck_client.models.list_approvals_state_item import ListApprovalsStateItem
 from opsdeck_client.models.list_incidents_severity_item import ListIncidentsSeverityItem
@@ -26,6 +27,9 @@ assert isinstance(incidents, ListIncidentItem), incidents
 assert incidents.metadata.total_count > 0 and incidents.items
 assert all(item.severity == "critical" for item in incidents.items), incidents.items
 assert incidents.items[0].creation_timestamp.tzinfo is not None
+
+postmortems = list_postmortems.sync(client=client)
+assert postmortems is not None and not isinstance(postmortems, ErrorBody) and postmortems.items, postmortems
 
 pending = list_approvals.sync(client=client, state=[ListApprovalsStateItem.PENDING], expired=False)
 assert isinstance(pending, ListApprovalItem) and pending.items, pending

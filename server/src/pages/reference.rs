@@ -246,7 +246,8 @@ fn describe_schema(name: &str, schema: &Value) -> impl IntoView + use<> {
         }
         .into_any()
     });
-    let variants = list(&schema["oneOf"]).iter().filter_map(variant_row);
+    let variants = list(&schema["oneOf"]);
+    let links = variants.iter().map(|it| view! { <li>{describe_type(it)}</li> });
     let id = format!("schema-{name}");
     view! {
         <article id=id.clone()>
@@ -254,21 +255,9 @@ fn describe_schema(name: &str, schema: &Value) -> impl IntoView + use<> {
             {paragraphs(&schema["description"])}
             {base.map(|base| view! { <p>"Includes the members of " {describe_type(base)} "."</p> })}
             {table(["Member", "Type", "Description"], members.collect())}
-            {table(["Type", "Members", "Description"], variants.collect())}
+            {(!variants.is_empty()).then(|| view! { <p>"One of:"</p> <ul>{links.collect_view()}</ul> })}
         </article>
     }
-}
-
-/// Renders one variant of a schema whose member `type` selects the other members.
-fn variant_row(variant: &Value) -> Option<AnyView> {
-    let tag = variant["properties"]["type"]["enum"][0].as_str()?.to_owned();
-    let others = members(&variant["properties"]).filter(|(name, _)| *name != "type");
-    let others =
-        others.map(|(name, member)| view! { <div><code>{name.clone()}</code> ": " {describe_type(member)}</div> });
-    let row = view! {
-        <tr><td><code>{tag}</code></td><td>{others.collect_view()}</td><td>{markdown(&variant["description"])}</td></tr>
-    };
-    Some(row.into_any())
 }
 
 /// Describes the type of a schema in a few words.

@@ -144,14 +144,6 @@ fn forbid_other_members(schema: &mut Value) {
             }
             forbid_other_members(part);
             part.as_object_mut().unwrap().remove("additionalProperties");
-            for variant in part
-                .get_mut("oneOf")
-                .and_then(Value::as_array_mut)
-                .into_iter()
-                .flatten()
-            {
-                variant.as_object_mut().unwrap().remove("additionalProperties");
-            }
         }
         keywords.insert("unevaluatedProperties".into(), false.into());
     }

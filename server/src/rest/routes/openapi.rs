@@ -12,7 +12,7 @@ use opsdeck_api::{
     kinds::{COMMON_SORT_FIELDS, Filter, FilterValues, KINDS, KindInfo, NAMESPACE},
 };
 use opsdeck_store::{catalog::MAX_SORT_FIELDS, json};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use utoipa::OpenApi;
 
 const DESCRIPTION: &str = "\
@@ -62,6 +62,9 @@ pub fn document(base_path: &str) -> Value {
     for schema in values_mut(&mut document["components"]["schemas"]) {
         use_references(schema, &schemas);
     }
+    if let Some(all) = document["components"]["schemas"].as_object_mut() {
+        name_variants(all);
+    }
     for (path, methods) in document["paths"].as_object_mut().into_iter().flatten() {
         for (method, operation) in methods.as_object_mut().into_iter().flatten() {
             describe(path, method, operation, &schemas);
@@ -89,6 +92,52 @@ fn describe_changed_items(document: &mut Value) {
     let change = &mut document["components"]["schemas"]["ObjectChange"]["properties"];
     change["kind"]["enum"] = KINDS.iter().map(|info| info.kind).collect();
     change["item"]["anyOf"] = items.into();
+}
+
+/// Gives each variant of an enum its own schema, such as `StreamEventHello`. Client generators
+/// fail on variants without a name, and on an object that includes the members of an enum.
+fn name_variants(schemas: &mut Map<String, Value>) {
+    let reference = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
+    let original = schemas.clone();
+    let flattened = |schema: &Value| {
+        let name = schema["allOf"][0]["$ref"].as_str()?.rsplit('/').next()?;
+        original.get_key_value(name).filter(|(_, it)| it["oneOf"].is_array())
+    };
+    let only_flattened: Vec<_> = original.values().filter_map(|it| Some(flattened(it)?.0)).collect();
+    for (name, schema) in &original {
+        if only_flattened.contains(&name) {
+            schemas.remove(name);
+            continue;
+        }
+        let inner = flattened(schema).map(|(_, inner)| inner);
+        let Some(variants) = inner.unwrap_or(schema)["oneOf"].as_array() else {
+            continue;
+        };
+        let (common, mut references) = (format!("{name}Common"), Vec::new());
+        for variant in variants {
+            let mut members = variant["properties"].as_object().into_iter().flat_map(Map::values);
+            let mut tag = members
+                .find_map(|it| it["enum"][0].as_str())
+                .unwrap_or_default()
+                .chars();
+            let first = tag.next().unwrap_or_default().to_uppercase();
+            let variant_name = format!("{name}{first}{}", tag.as_str());
+            let mut named = variant.clone();
+            if inner.is_some() {
+                let description = variant["description"].as_str().unwrap_or_default();
+                named = json!({ "description": description, "allOf": [reference(&common), variant] });
+            }
+            references.push(reference(&variant_name));
+            schemas.insert(variant_name, named);
+        }
+        if inner.is_some() {
+            schemas.insert(common, schema["allOf"][1].clone());
+        }
+        let descriptions = [schema].into_iter().chain(inner);
+        let descriptions: Vec<_> = descriptions.filter_map(|it| it["description"].as_str()).collect();
+        let union = json!({ "description": descriptions.join("\n\n"), "oneOf": references });
+        schemas.insert(name.clone(), union);
+    }
 }
 
 /// Replaces copies of schemas by references. utoipa copies the type arguments of generic types.
