@@ -14,7 +14,9 @@ const caller = () => field("[name=caller]")?.value;
 
 let busyUntil = 0;
 for (const type of ["input", "keydown", "pointerdown"]) {
-  addEventListener(type, ({ target }) => {
+  addEventListener(type, ({ target, isTrusted }) => {
+    // Restoring a draft sends an event too, although nobody is typing.
+    if (!isTrusted) return;
     const isInForm = target instanceof Element && target.closest("form, .act, .check");
     busyUntil = isInForm ? Date.now() + FORM_IDLE_MS : 0;
   });
