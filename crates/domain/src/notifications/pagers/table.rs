@@ -168,7 +168,9 @@ fn first_row(facts: &Facts, alert: Option<&PagerAlert>) -> Row {
         (N::Page | N::Relapse, _) if is_called && !is_first => Row::Ring(Ring::Called),
         (N::Page, _) if is_of_earlier_outage => Row::Ring(Ring::NextOutage),
         (N::Page | N::Relapse, _) if is_milder => Row::Ring(Ring::MoreSevere),
-        (N::Page, Has::Acknowledged) if is_first => Row::Ring(Ring::Unacknowledged),
+        (N::Page | N::Relapse, Has::Acknowledged) if is_first && !is_of_earlier_outage => {
+            Row::Ring(Ring::Unacknowledged)
+        }
         (N::Page | N::Relapse, Has::Refused { retry_at }) if retry_at <= now || is_called => Row::Ring(Ring::Refused),
         (N::Page | N::Relapse, Has::Open { repeat_at: Some(at) }) if at <= now => Row::Repeat,
         (N::Acknowledged, Has::Open { .. }) => Row::Acknowledge,
