@@ -208,8 +208,12 @@ impl Case<'_> {
     }
 
     pub(super) async fn set_image(&self, name: &str, tag: &str) -> Value {
-        let containers = json!([{"name": "app", "image": format!("shop:{tag}")}]);
-        let patch = Patch::Strategic(json!({"spec": {"template": {"spec": {"containers": containers}}}}));
+        self.patch_container(name, json!({"name": "app", "image": format!("shop:{tag}")}))
+            .await
+    }
+
+    pub(super) async fn patch_container(&self, name: &str, container: Value) -> Value {
+        let patch = Patch::Strategic(json!({"spec": {"template": {"spec": {"containers": [container]}}}}));
         let deployments = api(&self.lab.client, "Deployment", Some(&self.namespace));
         json!(deployments.patch(name, &PatchParams::default(), &patch).await.unwrap())
     }

@@ -23,8 +23,10 @@ async fn two_approvals_repair_23_workloads() {
         case.wait_for("Deployment", name, "/status/readyReplicas", json!(1))
             .await;
     }
+    // A missing image joins no incidents. The same edit does.
+    let edited = json!({"name": "app", "image": "shop:bad", "env": [{"name": "PLAN", "value": "gold"}]});
     for name in &names {
-        case.set_image(name, "bad").await;
+        case.patch_container(name, edited.clone()).await;
     }
 
     // The fixes that wait come first, so the first page has the rest after the first approval.
