@@ -39,6 +39,9 @@ pub struct IncidentMember {
     pub since: String,
     #[schema(format = DateTime)]
     pub recovered_at: Option<String>,
+    /// The problem of the incident is gone, but the workload still fails for another reason.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_other_problem: bool,
     /// The cause of its own failure, such as `ApplicationCrash`.
     pub cause: Option<String>,
     /// Explains that failure. Only one workload of each namespace has this.

@@ -33,6 +33,8 @@ pub mod annotation {
     pub const REOPENED_BY_ALERT: &str = "opsdeck.io/reopened-by-alert";
     /// End of the latest outage. Absent while the outage lasts.
     pub const RECOVERED_AT: &str = "opsdeck.io/recovered-at";
+    /// The time at which another problem replaced that of a closed incident, without a recovery.
+    pub const SUPERSEDED_AT: &str = "opsdeck.io/superseded-at";
     /// The periods between the outages of an incident: `from/to,from/to`.
     pub const SERVED: &str = "opsdeck.io/served";
     pub const ASSIGNED_TO: &str = "aiops.chatcli.io/assigned-to";

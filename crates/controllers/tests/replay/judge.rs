@@ -284,7 +284,13 @@ impl Judge {
         for alert in moment.pagers.alerts.iter().filter(is_new) {
             let counts = |deed: &Deed| deed.does != Does::Snooze && (deed.is_critical || !alert.is_critical());
             for name in self.workloads.down(now, ACKNOWLEDGEMENT) {
-                if alert.names(name) && !self.answers_at(name, &alert.channel).any(counts) {
+                // An affected team may stop its own escalation at a pager that lacks the cause.
+                let at_pager = || moment.pagers.alerts.iter().filter(|it| it.channel == alert.channel);
+                let of_team = self.answers_about(name).map(|it| &it.deed).filter(|deed| {
+                    deed.rights.contains(namespace(name)) && !at_pager().any(|it| it.names(&deed.object))
+                });
+                let of_team = of_team.filter(|deed| deed.reach == Reach::Team);
+                if alert.names(name) && !self.answers_at(name, &alert.channel).chain(of_team).any(counts) {
                     return Err(format!("invariant 2: {} is acknowledged, but {name} is not", alert.key));
                 }
             }

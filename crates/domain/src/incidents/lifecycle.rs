@@ -42,7 +42,12 @@ use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
         evidence::observation::{Observation, StoredIncidents},
-        record::{annotations::recovered_at, ending::Ending, state::State, status},
+        record::{
+            annotations::{Edit, recovered_at},
+            ending::Ending,
+            state::State,
+            status,
+        },
     },
     storage::planned_write::PlannedWrite,
 };
@@ -127,7 +132,7 @@ impl IncidentTracker {
         writes.extend(reports.into_iter().map(IncidentWrite::Update));
         for issue in matches.absent.into_values().chain(matches.foreign) {
             let watch = earlier.get(&issue.address()).copied().unwrap_or_default();
-            writes.extend(self.follow_absence(issue, watch, roots.may_merge(issue), observation));
+            writes.extend(self.follow_absence(issue, watch, roots.may_merge(issue), observation, stored));
         }
         roots.store_owners(&mut writes, &believed, self.adopts);
         roots.store_own_causes(&mut writes, &believed);
@@ -196,6 +201,7 @@ impl IncidentTracker {
         earlier: Watch,
         may_merge: Option<bool>,
         observation: Observation<'_>,
+        stored: &StoredIncidents<'_>,
     ) -> Option<IncidentWrite> {
         if self.is_outdated {
             self.watched.insert(issue.address(), earlier);
@@ -206,13 +212,22 @@ impl IncidentTracker {
         if state.problem_ended_at().is_some() {
             return None;
         }
-        let health = recovery::health(issue, observation);
+        let health = match recovery::health(issue, observation) {
+            Health::Serving => {
+                let insight = (stored.insight_at)(&insight_address(issue));
+                recovery::health_by_members(issue, insight, observation)
+            }
+            other => other,
+        };
         let (seen, watch) = earlier.next(issue, &state, &health, may_merge, observation);
         if watch != Watch::default() {
             self.watched.insert(issue.address(), watch);
         }
         let since = watch.serving_since.unwrap_or(now);
         let (ending, text) = match (table::transition(&state, seen), health) {
+            (Transition::Recover, Health::Superseded(_)) => {
+                return Some(IncidentWrite::Update(Edit::new().superseded(now).write(issue)));
+            }
             (Transition::Recover, _) => {
                 return Some(IncidentWrite::Update(recovery::recovered(issue, since).write(issue)));
             }

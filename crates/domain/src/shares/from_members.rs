@@ -53,7 +53,7 @@ impl AffectedTeam {
         let subject = subject(&origin::problem(root), namespace);
         let (changes, explanation) = (own_changes(members), texts::explanation(members));
         let recovered_at = recovered_at(members);
-        let state = match closure(root, whole, recovered_at) {
+        let state = match closure(root, whole, members) {
             Some(closure) => State::Closed(closure),
             None => recovered_at.map_or(State::Open, |since| State::Recovering { since }),
         };
@@ -157,7 +157,8 @@ fn recovered_at(members: &[IncidentMember]) -> Option<Timestamp> {
 }
 
 /// A share ends with the failures of its own workloads, whatever the others do.
-fn closure(root: &Issue, whole: &IncidentDiagnosis, recovered_at: Option<Timestamp>) -> Option<Closure> {
+fn closure(root: &Issue, whole: &IncidentDiagnosis, members: &[IncidentMember]) -> Option<Closure> {
+    let recovered_at = recovered_at(members);
     let graph_time = whole.graph.as_ref().map(|graph| &graph.until);
     let known_until = (whole.checked_at.as_ref().max(graph_time)).and_then(|time| moment::parse(time));
     let settled_at = recovered_at.and_then(|at| at.checked_add(RECOVERY_TIME).ok());
@@ -169,6 +170,7 @@ fn closure(root: &Issue, whole: &IncidentDiagnosis, recovered_at: Option<Timesta
         // The reason of a dismissal can name other namespaces.
         Some(Ending::Manual | Ending::Dismissed) => Ending::Manual,
         _ if recovered_at.is_some_and(|at| at <= resolved_at) => Ending::Recovered,
+        _ if members.iter().any(|member| member.has_other_problem) => Ending::Superseded,
         Some(Ending::Recovered | Ending::Fixed) => Ending::Recovered,
         Some(Ending::Superseded) => Ending::Superseded,
         _ => Ending::External,

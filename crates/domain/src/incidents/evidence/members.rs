@@ -23,10 +23,14 @@ const MAX_BYTES: usize = 100 * 1024;
 const RECOVERY_BYTES: usize = r#","recoveredAt":"2026-09-23T12:00:00Z""#.len();
 const MAX_TEXT_CHARS: usize = 300;
 
-/// Returns the members by namespace and name. When the outage ends, all have recovered.
+/// Returns the members by namespace and name. When the outage ends, all have recovered that have
+/// no other problem.
 pub fn of(issue: &Issue, stored: Vec<IncidentMember>) -> Vec<IncidentMember> {
     let (mut members, ended_at) = (stored, annotations::recovered_at(issue).map(moment::format));
-    for member in members.iter_mut().filter(|it| it.recovered_at.is_none()) {
+    for member in members
+        .iter_mut()
+        .filter(|it| it.recovered_at.is_none() && !it.has_other_problem)
+    {
         member.recovered_at.clone_from(&ended_at);
     }
     members
@@ -107,12 +111,61 @@ pub(crate) fn updated(
     }
     let unready = unready(issue, observation);
     for (id, member) in &mut members {
-        let resource = &member.resource;
-        if !failing.contains(id) && !unready.contains(&(&*resource.kind, &*resource.namespace, &*resource.name)) {
-            member.recovered_at.get_or_insert(moment::format(observation.time));
+        if !failing.contains(id) && !unready.contains(&borrowed_key(member)) {
+            recover(member, observation.time);
         }
     }
     within_limit(members.into_values().collect())
+}
+
+/// Returns the members of an incident whose problem is not found. Those with another problem do
+/// not recover with the incident.
+pub(crate) fn without_finding(
+    issue: &Issue,
+    mut members: Vec<IncidentMember>,
+    observation: Observation<'_>,
+) -> Vec<IncidentMember> {
+    if members.is_empty() {
+        return members;
+    }
+    let (failing, unready) = (with_other_problem(issue, observation), unready(issue, observation));
+    for member in members.iter_mut().filter(|it| it.recovered_at.is_none()) {
+        if failing.contains(&borrowed_key(member)) {
+            member.has_other_problem = true;
+        } else if member.has_other_problem && !unready.contains(&borrowed_key(member)) {
+            recover(member, observation.time);
+        }
+    }
+    members
+}
+
+/// Returns whether no member has recovered, and the problem of the incident is not the only reason.
+pub(crate) fn are_all_down(issue: &Issue, members: &[IncidentMember], observation: Observation<'_>) -> bool {
+    let (failing, unready) = (with_other_problem(issue, observation), unready(issue, observation));
+    let is_down = |it: &IncidentMember| it.recovered_at.is_none() && unready.contains(&borrowed_key(it));
+    members.iter().all(is_down)
+        && (members.iter()).any(|it| it.has_other_problem || failing.contains(&borrowed_key(it)))
+}
+
+/// Returns a finding about one of the members.
+pub(crate) fn any_problem<'a>(members: &[IncidentMember], observation: Observation<'a>) -> Option<&'a Finding> {
+    let keys: BTreeSet<_> = members.iter().map(borrowed_key).collect();
+    let mut findings = observation.diagnosis.findings.iter().filter(|it| it.is_relevant());
+    findings.find(|it| {
+        it.affected
+            .iter()
+            .chain([&it.resource])
+            .any(|it| keys.contains(&it.key()))
+    })
+}
+
+fn recover(member: &mut IncidentMember, now: Timestamp) {
+    member.has_other_problem = false;
+    member.recovered_at.get_or_insert(moment::format(now));
+}
+
+fn borrowed_key(IncidentMember { resource, .. }: &IncidentMember) -> (&str, &str, &str) {
+    (&resource.kind, &resource.namespace, &resource.name)
 }
 
 /// Returns whether a workload has joined, recovered or failed again, has become more severe, or has
@@ -121,7 +174,7 @@ pub(crate) fn have_news(stored: &[IncidentMember], next: &[IncidentMember]) -> b
     let state = |it: &IncidentMember| {
         let changed_at = it.change.as_ref().map(|change| change.time.clone());
         let details = (it.severity.clone(), changed_at, it.error.is_some());
-        (key(it), it.recovered_at.is_some(), details)
+        (key(it), it.recovered_at.is_some(), it.has_other_problem, details)
     };
     !stored.iter().map(state).eq(next.iter().map(state))
 }
@@ -187,8 +240,15 @@ fn suspected_change(known: Option<IncidentChange>, found: Option<IncidentChange>
     if is_replaced { found } else { known.or(found) }
 }
 
-/// Returns the workloads that are starting, have a problem of their own, or fail by another root.
+/// Returns the workloads that are starting, or have another problem.
 fn unready<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
+    let mut all = with_other_problem(issue, observation);
+    all.extend(observation.diagnosis.starting.iter().map(ResourceRef::key));
+    all
+}
+
+/// Returns the workloads that have a problem of their own, or fail by another root.
+fn with_other_problem<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
     let diagnosis = observation.diagnosis;
     let findings = diagnosis.findings.iter().chain(&diagnosis.unsettled);
     let (root, relevant) = (origin::problem(issue), findings.filter(|it| it.is_relevant()));
@@ -202,11 +262,7 @@ fn unready<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str
         };
         other.affected.iter().filter(fails)
     });
-    with_problem
-        .chain(victims)
-        .chain(&diagnosis.starting)
-        .map(ResourceRef::key)
-        .collect()
+    with_problem.chain(victims).map(ResourceRef::key).collect()
 }
 
 /// Keeps one explanation for each namespace, if possible of a workload that is still down. Rows come

@@ -328,6 +328,21 @@ pub(crate) fn with_replicas(
     is_new.then(|| to_annotations(Some(insight), &report, "", now))?
 }
 
+/// Returns the annotations with the next members, or None if they have no news.
+pub(crate) fn with_members(
+    insight: &AIInsight,
+    next_members: impl FnOnce(Vec<IncidentMember>) -> Vec<IncidentMember>,
+    now: Timestamp,
+) -> Option<Value> {
+    let mut report = read(insight)?;
+    let members = next_members(report.members.clone());
+    if !members::have_news(&report.members, &members) {
+        return None;
+    }
+    (report.members, report.updated_at) = (members, Some(moment::format(now)));
+    to_annotations(Some(insight), &report, "", now)
+}
+
 /// Returns whether a finding says more than the stored report, and may be written already.
 /// `changed_at` is the last change of the cause, or the last relapse.
 pub(crate) fn is_outdated(

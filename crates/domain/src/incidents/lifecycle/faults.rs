@@ -4,7 +4,7 @@ use super::insight_address;
 use crate::incidents::{
     evidence::{observation::StoredIncidents, report},
     record::{
-        annotations::{recovered_at, same_fault_as},
+        annotations::{gone_at, same_fault_as},
         changes,
     },
 };
@@ -42,7 +42,7 @@ pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents
         return Fault::Same;
     }
     // The evidence of a shared cause is that of any client, and a crash loop keeps its start.
-    let recovery = recovered_at(issue);
+    let recovery = gone_at(issue);
     if finding.foreign_objects().next().is_some() || finding.since.is_some_and(|since| Some(since) <= recovery) {
         return Fault::Unknown;
     }

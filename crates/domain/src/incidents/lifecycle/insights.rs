@@ -22,7 +22,7 @@ use opsdeck_diagnosis::{Finding, Trend, inspect};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Kind, Typed as _, Verb};
 use serde_json::{Value, json};
 
-/// Returns the writes of the replicas and the graphs of the incidents that have no finding.
+/// Returns the writes of the replicas, members and graphs of the incidents that have no finding.
 pub(super) fn update_reports(
     absent: &Incidents<'_>,
     stored: &StoredIncidents<'_>,
@@ -35,10 +35,20 @@ pub(super) fn update_reports(
         if writes.iter().all(|write| write.address != address)
             && let Some(insight) = (stored.insight_at)(&address)
         {
-            writes.extend(update_graph(issue, insight, &[], observation, stored.own_namespace));
+            let graph = || update_graph(issue, insight, &[], observation, stored.own_namespace);
+            writes.extend(update_members(issue, insight, observation).or_else(graph));
         }
     }
     writes
+}
+
+fn update_members(issue: &Issue, insight: &AIInsight, observation: Observation<'_>) -> Option<Change> {
+    if !status::is_open(issue) || !report::may_have_members(insight) {
+        return None;
+    }
+    let next = |known| members::without_finding(issue, known, observation);
+    let annotations = report::with_members(insight, next, observation.time)?;
+    Some(annotate_insight(issue, annotations))
 }
 
 /// Returns the writes that keep the replicas in the reports true, while the outages last but no
@@ -55,7 +65,10 @@ fn update_replicas(
     lasting.filter_map(move |issue| {
         let situation = &inspections.get(&origin::problem(issue))?.situation;
         let missing = Measure::of(issue, cluster).and_then(|it| it.missing_data(observation));
-        let next_members = |known: &[_]| members::updated(issue, known, None, observation, stored.own_namespace);
+        let next_members = |known: &[_]| {
+            let updated = members::updated(issue, known, None, observation, stored.own_namespace);
+            members::without_finding(issue, updated, observation)
+        };
         let insight = (stored.insight_at)(&insight_address(issue))?;
         let annotations = report::with_replicas(insight, situation, missing, next_members, time)?;
         Some(annotate_insight(issue, annotations))

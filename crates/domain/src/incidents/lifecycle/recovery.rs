@@ -5,6 +5,7 @@ use crate::{
         evidence::{
             earlier,
             measure::{MAX_RECOVERY_LAG, Measure},
+            members,
             observation::{Observation, find, is_deleted},
             report,
         },
@@ -21,7 +22,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
-use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
+use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, Infrastructure, REVISION_ANNOTATION, Recoveries};
 use opsdeck_resources::{AIInsight, Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
 
 /// A pod in a crash loop can be ready for moments. A shorter recovery is part of the outage.
@@ -154,6 +155,24 @@ pub(crate) fn health(issue: &Issue, observation: Observation<'_>) -> Health {
         // After the recovery, a rollout or a further replica is no relapse.
         None if recovered_at(issue).is_none() && (starting.any(is_object) || is_unproven()) => Health::Failing,
         None => Health::Serving,
+    }
+}
+
+/// Returns the health of an outside host or a group, which only its workloads tell. They show no
+/// recovery if all of them now fail for other reasons.
+pub(crate) fn health_by_members(issue: &Issue, insight: Option<&AIInsight>, observation: Observation<'_>) -> Health {
+    let problem = origin::problem(issue);
+    let is_unseen = problem.has_parts() || Infrastructure::of(&problem) == Some(Infrastructure::Host);
+    if !is_unseen || recovered_at(issue).is_some() {
+        return Health::Serving;
+    }
+    let members = members::as_written(insight);
+    if !members::are_all_down(issue, &members, observation) {
+        return Health::Serving;
+    }
+    match members::any_problem(&members, observation) {
+        Some(other) => Health::Superseded(phrase!("another problem remains ({})", other.title_phrase())),
+        None => Health::Failing,
     }
 }
 

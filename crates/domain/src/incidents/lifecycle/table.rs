@@ -52,7 +52,7 @@ pub(super) enum Transition {
     /// Brings the severity, the changes and the report up to date.
     Update,
     ChangeCause,
-    /// Stores the end of the outage.
+    /// Stores the end of the outage, or that another problem continues it.
     Recover,
     /// Starts the next outage of an open incident.
     Relapse,

@@ -17,7 +17,7 @@ use crate::{
         },
         lifecycle::{adoption, manifest, recovery},
         record::{
-            annotations::{self, Edit, cause_changed_at, recovered_at},
+            annotations::{self, Edit, cause_changed_at},
             changes, correction, ending, impact, origin, owners, status,
         },
     },
@@ -79,7 +79,7 @@ pub(super) fn update(
             (other.namespace(), &other.spec.resource) == (issue.namespace(), &issue.spec.resource)
                 && origin::cause(other) == origin::cause(issue)
         });
-        let last_recovery = earlier.filter_map(recovered_at).max();
+        let last_recovery = earlier.filter_map(annotations::gone_at).max();
         let since = finding.since.filter(|since| Some(*since) >= last_recovery);
         return Some(conditional(
             issue,

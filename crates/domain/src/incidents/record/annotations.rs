@@ -173,9 +173,21 @@ pub fn recovered_at(issue: &Issue) -> Option<Timestamp> {
     time(issue, key::RECOVERED_AT)
 }
 
+/// Returns when another problem replaced that of a closed incident.
+pub(crate) fn superseded_at(issue: &Issue) -> Option<Timestamp> {
+    time(issue, key::SUPERSEDED_AT)
+}
+
+/// Returns when Opsdeck stopped finding the problem, whether or not the workload has served since.
+pub(crate) fn gone_at(issue: &Issue) -> Option<Timestamp> {
+    recovered_at(issue).or_else(|| superseded_at(issue))
+}
+
 /// Returns whether anything is left of an earlier recovery or resolution.
 pub(crate) fn has_end(issue: &Issue) -> bool {
-    issue.annotation(key::RESOLVED_BY).is_some() || issue.annotation(key::RECOVERED_AT).is_some()
+    [key::RESOLVED_BY, key::RECOVERED_AT, key::SUPERSEDED_AT]
+        .into_iter()
+        .any(|key| issue.annotation(key).is_some())
 }
 
 /// Returns the periods between the outages, oldest first. Leaves out those that are out of order.
@@ -324,11 +336,15 @@ impl Edit {
         self.set_time(key::RECOVERED_AT, at)
     }
 
+    pub(crate) fn superseded(self, at: Timestamp) -> Self {
+        self.set_time(key::SUPERSEDED_AT, at)
+    }
+
     /// Removes the recovery and the resolution of the last outage.
     pub(crate) fn without_end(self) -> Self {
         self.remove(&[key::RESOLVED_BY, key::RESOLVED_AT, key::MANUAL_RESOLUTION])
             .remove(&[key::RESOLVED_FROM, key::ENDED_BY])
-            .remove(&[key::RECOVERED_AT, key::REOPENED_BY_ALERT])
+            .remove(&[key::RECOVERED_AT, key::SUPERSEDED_AT, key::REOPENED_BY_ALERT])
     }
 
     pub(crate) fn served(self, periods: &[(Timestamp, Timestamp)]) -> Self {

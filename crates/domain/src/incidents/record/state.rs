@@ -47,6 +47,8 @@ pub struct Closure {
 pub enum Problem {
     /// Opsdeck has seen the end. The time is that of the closing, if Opsdeck has closed it.
     Ended { at: Timestamp },
+    /// Another problem has replaced it, so the workload has not recovered.
+    Superseded { at: Timestamp },
     /// The diagnosis has found the problem, and has not seen it end.
     Persists,
     /// The incident rests on an alert or on a person's word.
@@ -97,7 +99,7 @@ impl State {
     pub fn is_closed_early(&self) -> bool {
         self.closure().is_some_and(|closure| match closure.problem {
             Problem::Ended { at } => at.duration_since(closure.at) > MAX_RECOVERY_DELAY,
-            Problem::Persists => true,
+            Problem::Superseded { .. } | Problem::Persists => true,
             Problem::Unknown => false,
         })
     }
@@ -105,7 +107,7 @@ impl State {
     /// Returns when the problem of a closed incident has ended, or None if it may remain.
     pub fn problem_ended_at(&self) -> Option<Timestamp> {
         match self.closure()?.problem {
-            Problem::Ended { at } => Some(at),
+            Problem::Ended { at } | Problem::Superseded { at } => Some(at),
             Problem::Persists | Problem::Unknown => None,
         }
     }
@@ -147,8 +149,12 @@ impl Closure {
     fn of(issue: &Issue, at: Timestamp) -> Self {
         let (by, recovered_at) = (annotations::resolved_by(issue), annotations::recovered_at(issue));
         let mut closure = Self::of_diagnosed(at, by, ending::of(issue), recovered_at);
-        if closure.problem_persists() && !origin::is_diagnosed(issue) {
-            closure.problem = Problem::Unknown;
+        if closure.problem_persists() {
+            closure.problem = match annotations::superseded_at(issue) {
+                Some(at) => Problem::Superseded { at },
+                None if origin::is_diagnosed(issue) => Problem::Persists,
+                None => Problem::Unknown,
+            };
         }
         closure
     }

@@ -162,7 +162,7 @@ impl Incident<'_> {
 
 /// The problem of an incident that a person has closed can end later.
 fn end_of_issue(issue: &Issue) -> Option<Timestamp> {
-    closed_at(issue).max(annotations::recovered_at(issue))
+    closed_at(issue).max(annotations::gone_at(issue))
 }
 
 fn end_of_plan(plan: &RemediationPlan) -> Option<Timestamp> {
