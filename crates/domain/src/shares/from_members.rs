@@ -11,7 +11,7 @@ use crate::{
             ending::{self, Ending},
             incident::{Acknowledgement, Incident, PastAcknowledgement, Relations, Responses},
             origin, responses,
-            state::{Closure, State},
+            state::{Closure, Problem, State},
             status::{self, Outage},
             team_history, team_responses,
         },
@@ -176,12 +176,11 @@ fn closure(root: &Issue, whole: &IncidentDiagnosis, members: &[IncidentMember]) 
         _ => Ending::External,
     };
     let by = (ending == Ending::Manual).then(|| OUTSIDER.to_owned());
-    Some(Closure::of_diagnosed(
-        whole_second(resolved_at),
-        by,
-        Some(ending),
-        recovered_at,
-    ))
+    let mut closure = Closure::of_diagnosed(whole_second(resolved_at), by, Some(ending), recovered_at);
+    if let Some(at) = annotations::superseded_at(root).filter(|_| closure.problem_persists()) {
+        closure.problem = Problem::Superseded { at };
+    }
+    Some(closure)
 }
 
 /// Pages show the first change as the cause, so the workloads that are still down lead.

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Half of a report, which is enough for about 400 workloads without their texts and changes.
 const MAX_BYTES: usize = 100 * 1024;
-/// The room that each workload reserves for the time of its recovery.
+/// The room that each workload reserves for the time of its recovery, or for `hasOtherProblem`.
 const RECOVERY_BYTES: usize = r#","recoveredAt":"2026-09-23T12:00:00Z""#.len();
 const MAX_TEXT_CHARS: usize = 300;
 
@@ -128,23 +128,30 @@ pub(crate) fn without_finding(
     if members.is_empty() {
         return members;
     }
-    let (failing, unready) = (with_other_problem(issue, observation), unready(issue, observation));
+    let failing = failing_otherwise(issue, observation);
+    // A failure after the recovery of the incident is a new outage.
+    let lasts = annotations::recovered_at(issue).is_none();
     for member in members.iter_mut().filter(|it| it.recovered_at.is_none()) {
         if failing.contains(&borrowed_key(member)) {
-            member.has_other_problem = true;
-        } else if member.has_other_problem && !unready.contains(&borrowed_key(member)) {
+            member.has_other_problem |= lasts;
+        } else if member.has_other_problem && !is_starting(member, observation) {
             recover(member, observation.time);
         }
     }
     members
 }
 
-/// Returns whether no member has recovered, and the problem of the incident is not the only reason.
+/// Returns whether all members are down, and at least one has another problem.
 pub(crate) fn are_all_down(issue: &Issue, members: &[IncidentMember], observation: Observation<'_>) -> bool {
-    let (failing, unready) = (with_other_problem(issue, observation), unready(issue, observation));
-    let is_down = |it: &IncidentMember| it.recovered_at.is_none() && unready.contains(&borrowed_key(it));
-    members.iter().all(is_down)
-        && (members.iter()).any(|it| it.has_other_problem || failing.contains(&borrowed_key(it)))
+    let failing = failing_otherwise(issue, observation);
+    let fails = |it: &IncidentMember| failing.contains(&borrowed_key(it));
+    let is_down = |it: &IncidentMember| it.recovered_at.is_none() && (fails(it) || is_starting(it, observation));
+    members.iter().all(is_down) && members.iter().any(|it| it.has_other_problem || fails(it))
+}
+
+fn is_starting(member: &IncidentMember, observation: Observation<'_>) -> bool {
+    let mut starting = observation.diagnosis.starting.iter();
+    starting.any(|it| it.key() == borrowed_key(member))
 }
 
 /// Returns a finding about one of the members.
@@ -240,17 +247,25 @@ fn suspected_change(known: Option<IncidentChange>, found: Option<IncidentChange>
     if is_replaced { found } else { known.or(found) }
 }
 
-/// Returns the workloads that are starting, or have another problem.
+/// Returns the workloads that are starting, or have any other problem.
 fn unready<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
-    let mut all = with_other_problem(issue, observation);
-    all.extend(observation.diagnosis.starting.iter().map(ResourceRef::key));
+    let diagnosis = observation.diagnosis;
+    let mut all = concerned_by(diagnosis.findings.iter().chain(&diagnosis.unsettled), issue);
+    all.extend(diagnosis.starting.iter().map(ResourceRef::key));
     all
 }
 
-/// Returns the workloads that have a problem of their own, or fail by another root.
-fn with_other_problem<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
-    let diagnosis = observation.diagnosis;
-    let findings = diagnosis.findings.iter().chain(&diagnosis.unsettled);
+/// Returns the workloads that are in another outage. One with a milder problem still serves.
+fn failing_otherwise<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
+    let findings = observation.diagnosis.findings.iter();
+    concerned_by(findings.filter(|it| it.severity >= Severity::High), issue)
+}
+
+/// Returns the workloads that have one of these problems, or fail by another root among them.
+fn concerned_by<'a>(
+    findings: impl Iterator<Item = &'a Finding> + Clone,
+    issue: &Issue,
+) -> BTreeSet<(&'a str, &'a str, &'a str)> {
     let (root, relevant) = (origin::problem(issue), findings.filter(|it| it.is_relevant()));
     let with_problem = relevant.clone().map(|it| &it.resource);
     let victims = relevant.filter(|other| other.resource != root).flat_map(|other| {

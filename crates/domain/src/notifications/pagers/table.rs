@@ -168,6 +168,7 @@ fn first_row(facts: &Facts, alert: Option<&PagerAlert>) -> Row {
         (N::Page | N::Relapse, _) if is_called && !is_first => Row::Ring(Ring::Called),
         (N::Page, _) if is_of_earlier_outage => Row::Ring(Ring::NextOutage),
         (N::Page | N::Relapse, _) if is_milder => Row::Ring(Ring::MoreSevere),
+        // A relapse waits only while its pager has not rung for it.
         (N::Page | N::Relapse, Has::Acknowledged) if is_first && !is_of_earlier_outage => {
             Row::Ring(Ring::Unacknowledged)
         }
