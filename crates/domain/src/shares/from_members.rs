@@ -177,7 +177,7 @@ fn closure(root: &Issue, whole: &IncidentDiagnosis, members: &[IncidentMember]) 
     };
     let by = (ending == Ending::Manual).then(|| OUTSIDER.to_owned());
     let mut closure = Closure::of_diagnosed(whole_second(resolved_at), by, Some(ending), recovered_at);
-    if let Some(at) = annotations::superseded_at(root).filter(|_| closure.problem_persists()) {
+    if let Some(at) = annotations::gone_at(root).filter(|_| closure.problem_persists()) {
         closure.problem = Problem::Superseded { at };
     }
     Some(closure)

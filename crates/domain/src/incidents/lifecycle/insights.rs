@@ -10,7 +10,7 @@ use crate::{
             observation::{Observation, StoredIncidents},
             report,
         },
-        record::{annotations::cause_changed_at, origin, status},
+        record::{annotations::cause_changed_at, origin, state::State, status},
     },
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER, is_managed},
@@ -29,21 +29,27 @@ pub(super) fn update_reports(
     observation: Observation<'_>,
 ) -> Vec<Change> {
     let mut writes: Vec<_> = update_replicas(absent, stored, observation).collect();
-    for issue in absent.values().filter(|issue| graph::is_live(issue, observation.time)) {
+    for issue in absent.values() {
+        let is_followed = State::of(issue).problem_ended_at().is_none();
+        let is_live = graph::is_live(issue, observation.time);
+        if !is_followed && !is_live {
+            continue;
+        }
         // Two writes of one report would overwrite each other.
         let address = insight_address(issue);
         if writes.iter().all(|write| write.address != address)
             && let Some(insight) = (stored.insight_at)(&address)
         {
-            let graph = || update_graph(issue, insight, &[], observation, stored.own_namespace);
-            writes.extend(update_members(issue, insight, observation).or_else(graph));
+            let members = is_followed.then(|| update_members(issue, insight, observation));
+            let graph = || is_live.then(|| update_graph(issue, insight, &[], observation, stored.own_namespace))?;
+            writes.extend(members.flatten().or_else(graph));
         }
     }
     writes
 }
 
 fn update_members(issue: &Issue, insight: &AIInsight, observation: Observation<'_>) -> Option<Change> {
-    if !status::is_open(issue) || !report::may_have_members(insight) {
+    if !report::may_have_members(insight) {
         return None;
     }
     let next = |known| members::without_finding(issue, known, observation);
