@@ -251,7 +251,7 @@ async fn postmortem_translates_its_problem() {
         "/api/v1/postmortems/pm-{}?namespace=travel&lang=pt-BR",
         text(&case.item["name"])
     );
-    let get = || case.preview.get(ADMIN, &path).body["spec"].take();
+    let get = || case.preview.send(ADMIN, "GET", &path, "").body["spec"].take();
     wait_until("it is written", async || get()["translations"]["summary"].is_string()).await;
     let postmortem = get();
     assert!(text(&postmortem["title"]).ends_with("booking-api: falta de memória"));
