@@ -3,6 +3,7 @@
 //! The edges of an object are read from its fields when they are needed. The reverse direction is
 //! built once for each relation, because a healthy cluster needs few of them.
 
+pub(crate) mod call_graph;
 pub(crate) mod claims;
 pub(crate) mod data;
 mod edges;
@@ -68,20 +69,29 @@ impl Index<'_> {
     /// Returns the Services that a workload calls, and the workloads behind them.
     pub(crate) fn callees(&self, workload: &Workload<'_>) -> BTreeSet<ResourceRef> {
         let calls = self.needs(&workload.resource, Relation::Calls);
-        let services = calls.iter().filter(|edge| edge.to.kind == "Service");
-        let callees = services.flat_map(|edge| self.with_backends(&edge.to));
-        callees.filter(|callee| *callee != workload.resource).collect()
+        let addresses = calls.iter().map(|edge| &edge.to);
+        callees_among(&workload.resource, addresses, |service| self.with_backends(service))
     }
 
     /// Returns the workloads that call a Service, a host, or a Service of a workload.
     pub(crate) fn callers(&self, called: &ResourceRef) -> BTreeSet<&ResourceRef> {
+        self.callers_with(called, |address| self.users(address, Relation::Calls))
+    }
+
+    /// Like [`Self::callers`], but `callers_of` finds the callers of each Service or host. The
+    /// index therefore needs only the namespace of `called`.
+    pub(crate) fn callers_with<'c, C: IntoIterator<Item = &'c ResourceRef>>(
+        &self,
+        called: &ResourceRef,
+        callers_of: impl Fn(&ResourceRef) -> C,
+    ) -> BTreeSet<&'c ResourceRef> {
         let services = self
             .workload(called)
             .into_iter()
             .flat_map(|workload| &workload.services);
         let services: Vec<_> = services.map(|service| ResourceRef::of(*service)).collect();
         let addresses = services.iter().chain([called]);
-        let callers = addresses.flat_map(|address| self.users(address, Relation::Calls));
+        let callers = addresses.flat_map(callers_of);
         callers.filter(|caller| *caller != called).collect()
     }
 
@@ -95,6 +105,17 @@ impl Index<'_> {
         }
         found
     }
+}
+
+/// Returns the Services among the addresses that a workload calls, and the workloads behind them.
+fn callees_among<'a>(
+    workload: &ResourceRef,
+    addresses: impl IntoIterator<Item = &'a ResourceRef>,
+    with_backends: impl Fn(&ResourceRef) -> Vec<ResourceRef>,
+) -> BTreeSet<ResourceRef> {
+    let services = addresses.into_iter().filter(|address| address.kind == "Service");
+    let callees = services.flat_map(with_backends);
+    callees.filter(|callee| callee != workload).collect()
 }
 
 /// Returns the workloads that call one of the objects, directly or through others.

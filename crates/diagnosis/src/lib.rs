@@ -97,7 +97,7 @@ pub use crate::{
         trim::{shrink_config_metadata, shrink_pod, shrink_replica_set, trim_config_metadata},
         webhooks::Webhooks,
     },
-    graph::{callers, dependents, mentions::mentions, named_hosts, upstreams::link_calls},
+    graph::{call_graph::CallGraph, callers, dependents, mentions::mentions, named_hosts, upstreams::link_calls},
     logs::{
         built_in::log_translations,
         grouping::{LogPattern, LogPatterns, MAX_PATTERNS},

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
-use opsdeck_api::dependency::Relation;
 
 use super::{
     situation::{self, Situation},
@@ -11,6 +10,7 @@ use super::{
 };
 use crate::{
     facts::{Cluster, Index, Workload, config::config_maps},
+    graph::call_graph::CallGraph,
     model::{Infrastructure, ResourceRef},
 };
 
@@ -30,24 +30,23 @@ pub struct Profile {
     pub callers: BTreeSet<ResourceRef>,
 }
 
-/// Returns None if the object is no workload of the cluster.
-pub fn profile(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Option<Profile> {
+/// Returns None if the object is no workload of the cluster. `calls` must be of the same cluster.
+pub fn profile(cluster: &Cluster, calls: &CallGraph, resource: &ResourceRef, now: Timestamp) -> Option<Profile> {
     let part = cluster.namespace_part(&resource.namespace);
     let index = Index::of_part(cluster, &part, now);
     let workload = index.workload(resource)?;
     let services = workload.services.iter().map(|service| ResourceRef::of(*service));
     let autoscalers = cluster.autoscalers_of(resource).map(ResourceRef::of);
-    // Calls cross namespaces.
-    let whole = Index::without_history(cluster, now);
+    let callers = index.callers_with(resource, |address| calls.callers_of(address));
     Some(Profile {
         situation: situation::of(&index, resource, &[]),
         pod_count: workload.pods.len(),
         images: images(workload),
         version: versions(&index, workload).into_iter().next(),
         parts: services.chain(config_maps(workload)).chain(autoscalers).collect(),
-        callees: whole.callees(whole.workload(resource)?),
-        hosts: hosts(&whole, resource),
-        callers: whole.callers(resource).into_iter().cloned().collect(),
+        callees: calls.callees(resource),
+        hosts: hosts(cluster, &calls.addresses(resource)),
+        callers: callers.into_iter().cloned().collect(),
     })
 }
 
@@ -66,18 +65,15 @@ fn images(workload: &Workload<'_>) -> Vec<String> {
 }
 
 /// Leaves out the targets of ExternalName Services, which can belong to another namespace.
-fn hosts(index: &Index<'_>, workload: &ResourceRef) -> BTreeSet<ResourceRef> {
-    let called: Vec<ResourceRef> = (index.needs(workload, Relation::Calls).into_iter())
-        .map(|edge| edge.to)
-        .collect();
+fn hosts(cluster: &Cluster, called: &[&ResourceRef]) -> BTreeSet<ResourceRef> {
     let aliases: Vec<&str> = called
         .iter()
-        .filter_map(|it| index.service(&it.namespace, &it.name))
+        .filter_map(|it| cluster.services.find(it))
         .filter_map(|service| service.spec.as_ref()?.external_name.as_deref())
         .map(|name| name.trim_end_matches('.'))
         .collect();
     let is_named_host = |it: &&ResourceRef| {
         Infrastructure::of(it) == Some(Infrastructure::Host) && !aliases.contains(&it.name.as_str())
     };
-    called.iter().filter(is_named_host).cloned().collect()
+    called.iter().copied().filter(is_named_host).cloned().collect()
 }

@@ -1,7 +1,7 @@
 //! Dependencies across namespaces: the path, the health of workloads, and claims.
 
 use opsdeck_api::workload::WorkloadHealth;
-use opsdeck_diagnosis::{Cause, Finding, Past, Reason, ResourceRef, Severity, Webhooks, census};
+use opsdeck_diagnosis::{CallGraph, Cause, Finding, Past, Reason, ResourceRef, Severity, Webhooks, census, profile};
 use serde_json::json;
 
 use crate::{
@@ -89,6 +89,21 @@ fn health_tells_cause_from_effect() {
             ("mail", WorkloadHealth::Healthy),
             ("search", WorkloadHealth::RollingOut),
         ]
+    );
+}
+
+#[test]
+fn profile_has_calls_across_namespaces() {
+    let (cluster, now) = (cluster(&outage()), NOW.parse().unwrap());
+    let calls = CallGraph::new(&cluster, now);
+    let client = ResourceRef::new("Deployment", "shop", "checkout");
+    let server = ResourceRef::new("Deployment", "data", "db");
+    let [of_client, of_server] = [&client, &server].map(|it| profile(&cluster, &calls, it, now).unwrap());
+    assert!(of_client.callers.is_empty() && of_client.hosts.is_empty() && of_server.callees.is_empty());
+    assert_eq!(Vec::from_iter(of_server.callers), [client]);
+    assert_eq!(
+        Vec::from_iter(of_client.callees),
+        [server, ResourceRef::new("Service", "data", "db")]
     );
 }
 

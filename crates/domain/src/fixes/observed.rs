@@ -6,7 +6,7 @@ use crate::incidents::{
     lifecycle::{SkippedFinding, from_alerts::evidence::AlertEvidence},
 };
 use jiff::Timestamp;
-use opsdeck_diagnosis::{Census, Cluster, Diagnosis, Finding, Remark, census};
+use opsdeck_diagnosis::{CallGraph, Census, Cluster, Diagnosis, Finding, Remark, census};
 use opsdeck_remediation::{
     proof::Diagnosed,
     propose::{Proposal, proposals},
@@ -35,6 +35,7 @@ pub struct Observed {
     /// The proposals for each finding, in the order of the findings.
     proposals: Vec<Vec<Proposal>>,
     census: OnceLock<Census>,
+    calls: OnceLock<CallGraph>,
     /// The remarks on each waiting fix, which has many rounds for one diagnosis.
     remarks: Mutex<BTreeMap<String, Vec<Remark>>>,
 }
@@ -56,6 +57,7 @@ impl Observed {
             skipped: Vec::new(),
             prometheus: None,
             census: OnceLock::new(),
+            calls: OnceLock::new(),
             remarks: Mutex::default(),
         }
     }
@@ -70,6 +72,11 @@ impl Observed {
             }
             census
         })
+    }
+
+    /// Returns the calls in all namespaces. The first use computes them, so it can block.
+    pub(crate) fn calls(&self) -> &CallGraph {
+        self.calls.get_or_init(|| CallGraph::new(&self.cluster, self.time))
     }
 
     /// Returns the remarks on a fix. Only the first call for the fix looks for them.

@@ -204,7 +204,8 @@ impl<'a> View<'a> {
     /// Returns a workload without its changes, which are in the journal.
     pub fn detail(&self, row: &Row<'_>) -> Option<WorkloadDetail> {
         let (Observed { cluster, time, .. }, workload, item) = (self.observed, &row.member.resource, self.item(row));
-        let mut profile = profile(cluster, workload, *time)?;
+        let call_graph = self.observed.calls();
+        let mut profile = profile(cluster, call_graph, workload, *time)?;
         // A Service that misses the workload is still its way in.
         for missed in row
             .member
@@ -213,10 +214,8 @@ impl<'a> View<'a> {
             .filter(|it| it.health == Health::Failing && it.root.kind == "Service")
         {
             profile.parts.insert(missed.root.clone());
-            let called = BTreeSet::from([missed.root.clone()]);
-            profile
-                .callers
-                .extend(opsdeck_diagnosis::dependents(cluster, &called, *time));
+            let callers = call_graph.callers_of(&missed.root);
+            profile.callers.extend(callers.into_iter().cloned());
         }
         let visible = |objects: &BTreeSet<ResourceRef>| -> Vec<opsdeck_api::ResourceRef> {
             let objects = objects.iter().filter(|object| self.scope.contains(&object.namespace));
