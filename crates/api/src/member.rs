@@ -4,6 +4,7 @@ use crate::{
     ListMeta, Phrase, ResourceRef,
     diagnosis::{IncidentChange, ReplicaCount},
     fix::Fix,
+    incident::IncidentItem,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -59,6 +60,42 @@ pub struct IncidentMember {
     pub fix: Option<Fix>,
 }
 
+impl IncidentMember {
+    pub fn state(&self, incident: &IncidentItem) -> MemberState {
+        if self.recovered_at.is_some() {
+            MemberState::Recovered
+        } else if incident.status.problem_persists {
+            MemberState::DownWhenResolved
+        } else if incident.is_open() {
+            MemberState::Down
+        } else {
+            MemberState::Unknown
+        }
+    }
+}
+
+/// The state of a member, as the dashboard, the terminal and MCP show it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum MemberState {
+    Down,
+    Recovered,
+    /// The incident is closed, and Opsdeck has not seen its problem end.
+    DownWhenResolved,
+    /// The incident is closed, and has no record of the workload's recovery.
+    Unknown,
+}
+
+impl MemberState {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Down => "Down",
+            Self::Recovered => "Recovered",
+            Self::DownWhenResolved => "Down when resolved",
+            Self::Unknown => "Unknown",
+        }
+    }
+}
+
 /// The extent of a shared incident.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(default)]
@@ -89,4 +126,22 @@ pub fn common_image<'a>(changes: impl IntoIterator<Item = (&'a str, Option<&'a s
     let first = images.next()??;
     let name = first.split('@').next()?.rsplit('/').next()?;
     images.all(|it| it == Some(first)).then(|| name.replace(':', " "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::incident::Stage;
+
+    #[test]
+    fn only_open_incident_has_down_members() {
+        let (mut member, mut incident) = (IncidentMember::default(), IncidentItem::default());
+        assert_eq!(member.state(&incident), MemberState::Down);
+        incident.status.stage = Stage::Resolved;
+        assert_eq!(member.state(&incident), MemberState::Unknown);
+        incident.status.problem_persists = true;
+        assert_eq!(member.state(&incident), MemberState::DownWhenResolved);
+        member.recovered_at = Some("2026-09-23T12:00:00Z".into());
+        assert_eq!(member.state(&incident), MemberState::Recovered);
+    }
 }

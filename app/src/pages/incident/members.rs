@@ -29,7 +29,7 @@ use opsdeck_api::{
     bulk::approval_value,
     fix::{Fix, FixState},
     incident::IncidentItem,
-    member::{IncidentMember, IncidentMembers},
+    member::{IncidentMember, IncidentMembers, MemberState},
     remark::EffectKind,
 };
 
@@ -145,14 +145,14 @@ fn row(member: &IncidentMember, details: &IncidentDetails, has_owners: bool, has
             details.selection.values,
         ))
     };
-    let state = match &member.recovered_at {
-        Some(_) => view! { <State label=StateLabel::new(Tone::Good, Icon::Check, "Recovered") /> },
-        None if details.incident.status.problem_persists => {
-            view! { <State label=StateLabel::new(Tone::Bad, Icon::Cross, "Down when resolved") /> }
-        }
-        None if !details.incident.is_open() => view! { <span class="dim">{tr("Unknown")}</span> },
-        None => {
-            view! { <State label=StateLabel::new(Tone::Bad, Icon::Cross, "Down") /> " " <Age at=member.since.clone() /> }
+    let member_state = member.state(&details.incident);
+    let word = member_state.label();
+    let state = match member_state {
+        MemberState::Recovered => view! { <State label=StateLabel::new(Tone::Good, Icon::Check, word) /> },
+        MemberState::DownWhenResolved => view! { <State label=StateLabel::new(Tone::Bad, Icon::Cross, word) /> },
+        MemberState::Unknown => view! { <span class="dim">{tr(word)}</span> },
+        MemberState::Down => {
+            view! { <State label=StateLabel::new(Tone::Bad, Icon::Cross, word) /> " " <Age at=member.since.clone() /> }
         }
     };
     let replicas = member
@@ -167,7 +167,7 @@ fn row(member: &IncidentMember, details: &IncidentDetails, has_owners: bool, has
             Some(approval) => view! { {changed_values(&fix.diff())} {approval.vote_refusal.as_ref().map(|it| view! { <p class="dim">{tr(it).to_owned()}</p> })} },
             None => view! { <State label=state_label(fix) /> },
         };
-        let is_down = member.recovered_at.is_none() && details.incident.is_open();
+        let is_down = member_state == MemberState::Down;
         let has_not_helped = fix.ended_at.is_some() && fix.state != FixState::Fixed;
         let outcome = (is_down && has_not_helped).then(|| outcome(fix, member));
         view! { <div class="plain-fix"><a href=page>{fix.title.clone()}</a> <div>{detail}</div></div> {outcome} }

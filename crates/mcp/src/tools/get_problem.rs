@@ -184,7 +184,7 @@ impl Tool for GetProblem {
             warnings,
             model_finding,
             facts,
-            workloads: members.items.iter().map(member).collect(),
+            workloads: members.items.iter().map(|it| member(it, &incident)).collect(),
             history: history
                 .items
                 .iter()
@@ -196,12 +196,8 @@ impl Tool for GetProblem {
     }
 }
 
-fn member(member: &IncidentMember) -> String {
-    let state = if member.recovered_at.is_some() {
-        "recovered"
-    } else {
-        "down"
-    };
+fn member(member: &IncidentMember, incident: &IncidentItem) -> String {
+    let state = member.state(incident).label().to_lowercase();
     let fix = member
         .fix
         .as_ref()

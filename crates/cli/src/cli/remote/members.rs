@@ -17,7 +17,7 @@ use opsdeck_api::{
     bulk::{BULK_APPROVAL_PATH, BulkResult},
     fix::Fix,
     incident::IncidentItem,
-    member::{IncidentMember, IncidentMembers},
+    member::{IncidentMember, IncidentMembers, MemberState},
 };
 use serde_json::json;
 
@@ -34,15 +34,11 @@ pub(super) async fn list(client: &Client, incident: &IncidentItem) -> Result<Vec
     Ok(all)
 }
 
-pub(super) fn write(text: &mut Text, members: &[IncidentMember]) {
+pub(super) fn write(text: &mut Text, incident: &IncidentItem, members: &[IncidentMember]) {
     let line = |member: &IncidentMember| {
-        let state = if member.recovered_at.is_some() {
-            "recovered"
-        } else {
-            "down"
-        };
+        let state = member.state(incident);
         let facts = [
-            Some(state.to_owned()),
+            Some(state.label().to_lowercase()),
             member.replicas.map(|it| format!("{}/{} ready", it.ready, it.desired)),
             member.owner.as_ref().map(|owner| format!("team {owner}")),
             member
@@ -50,7 +46,7 @@ pub(super) fn write(text: &mut Text, members: &[IncidentMember]) {
                 .as_ref()
                 .map(|fix| format!("{} ({})", fix.title, fix.state.label())),
             (member.fix.as_ref())
-                .filter(|fix| fix.ended_at.is_some() && member.recovered_at.is_none())
+                .filter(|fix| fix.ended_at.is_some() && state == MemberState::Down)
                 .map(|fix| fix.message.clone()),
         ];
         let facts = Vec::from_iter(facts.into_iter().flatten()).join(", ");

@@ -95,7 +95,7 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
         if members.is_empty() {
             text.entry("Affected: ", [affected(&diagnosis)]);
         }
-        members::write(text, &members);
+        members::write(text, &incident, &members);
         write_changes(text, &diagnosis, &incident.resource.namespace);
         text.entry("Not seen: ", diagnosis.unread.iter().map(UnreadKind::line));
         if !super::incidents::is_healthy(&incident) {

@@ -102,6 +102,10 @@ async fn resolved_share_claims_no_recovery() {
         shown.contains("still present") && !shown.contains(", ended "),
         "{shown}"
     );
+    let arguments = json!({"problem": share["name"], "namespace": share["namespace"]});
+    for answer in [shown, preview.call(TEAM, "get_problem", &arguments).to_string()] {
+        assert!(answer.contains("analytics/clickstream: down when resolved"), "{answer}");
+    }
     assert_eq!(repairs(), repairs_before);
     assert_only_own("page", &page);
     assert_only_own("item", &share.to_string());
