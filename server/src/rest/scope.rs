@@ -18,7 +18,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::Typed as _;
 use opsdeck_store::catalog::{Catalog, Indexed, Snapshot};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 const ONLY_A_SHARE: &str = "insufficient permissions: this is your share of an incident that other namespaces have too. \
                             You can acknowledge it, approve the fixes of your own workloads, and propose one with \
@@ -78,6 +78,11 @@ impl ApiRequest {
     /// Returns the current objects that the caller may see.
     pub(super) fn snapshot(&self) -> Arc<Snapshot> {
         self.app.catalog.snapshot_of(self.scope())
+    }
+
+    /// Waits at most `limit` until `find` returns something for the caller's snapshot.
+    pub(super) async fn wait_for<T>(&self, limit: Duration, find: impl Fn(&Snapshot) -> Option<T>) -> Option<T> {
+        self.app.catalog.wait_for(self.scope(), limit, find).await
     }
 
     /// Returns the current objects that the caller may change with this request.

@@ -437,12 +437,22 @@ async fn history_and_postmortem_have_member_fixes() {
 }
 
 #[tokio::test]
+async fn vote_on_new_fix_awaits_its_request() {
+    let preview = Preview::start().await;
+    wait_until("each member has a fix", async || preview.members(ADMIN)["waiting"] == 4).await;
+    let vote = preview.vote("digest");
+    let mut unknown = vote.clone();
+    unknown["name"] = json!("approval-unknown");
+    let result = preview.approve(ADMIN, &[vote, unknown]).body;
+    assert_eq!(result["metadata"]["succeeded"], 1, "{result}");
+    assert_eq!(result["items"][1]["code"], 404, "{result}");
+}
+
+#[tokio::test]
 async fn undo_after_resolution_names_its_incident() {
     let preview = Preview::with_fixes().await;
     let (whole, vote) = (preview.incident(ADMIN), preview.vote("digest"));
-    // The request of a fix is stored a moment after its record.
-    let is_approved = async || preview.approve(ADMIN, std::slice::from_ref(&vote)).status == 200;
-    wait_until("the vote is stored", is_approved).await;
+    assert_eq!(preview.approve(ADMIN, &[vote]).status, 200);
     let fix = || {
         let members = preview.get(ADMIN, &route(&whole, "/members")).body["spec"].take();
         items(&members)

@@ -8,10 +8,13 @@ use crate::rest::{
     request::ApiRequest,
 };
 use axum::{extract::Path, response::Response};
+use http::StatusCode;
 use jiff::Timestamp;
 use opsdeck_api::{
     List, Single,
     approval::{ApprovalDiff, ApprovalItem},
+    fix::FixState,
+    phrase,
     request::VoteBody,
 };
 use opsdeck_domain::{
@@ -34,6 +37,10 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{ApprovalRequest, Kind, ReplicaSet, Typed as _, vocabulary::VoteChoice};
 use opsdeck_store::catalog::{Snapshot, project::approval_context};
+use std::time::Duration;
+
+/// The longest wait of a vote for the approval request of a new fix.
+const NEW_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// List approval requests
 #[utoipa::path(get, path = "/approvals", responses((status = 200, body = List<ApprovalItem>)))]
@@ -169,6 +176,7 @@ pub(super) async fn vote(
         plan_hash: body.plan_hash,
     };
     request.app.fixes.load_key().await;
+    wait_for_new_request(request, namespace, name).await?;
     let shown = request.find_for_write_in::<ApprovalRequest>(namespace, name)?;
     request
         .app
@@ -199,6 +207,35 @@ pub(super) async fn vote(
     };
     let approval = request.update_object(shown, AuditAction::ApprovalVoted, rule).await?;
     Ok(request.write_response(&*approval))
+}
+
+/// Waits for a missing approval request that a waiting fix names, and returns 409 if none is stored
+/// in time. The controller creates the request after the fix, so a voter can see the fix first.
+async fn wait_for_new_request(request: &ApiRequest, namespace: Option<&str>, name: &str) -> Result<(), Error> {
+    let is_missing = request
+        .find_for_write_in::<ApprovalRequest>(namespace, name)
+        .is_err_and(|error| error.status() == StatusCode::NOT_FOUND);
+    if !is_missing {
+        return Ok(());
+    }
+    let plans = request.app.fixes.plans(&request.snapshot());
+    let waiting = plans.iter().find(|plan| {
+        plan.record.state() == FixState::WaitingForApproval
+            && namespace.is_none_or(|wanted| wanted == plan.object.namespace())
+            && plan.record.approval.as_ref().is_some_and(|it| it.request == name)
+    });
+    let Some(plan) = waiting else {
+        return Ok(());
+    };
+    request.require_role_for_fix(plan)?;
+    let namespace = plan.object.namespace();
+    let find = |snapshot: &Snapshot| snapshot.table::<ApprovalRequest>().get(namespace, name).map(drop);
+    let stored = request.wait_for(NEW_REQUEST_TIMEOUT, find).await;
+    stored.ok_or_else(|| {
+        Error::not_possible(phrase!(
+            "the approval request of this fix is not stored yet; try again in a moment"
+        ))
+    })
 }
 
 async fn vote_on_fix(

@@ -31,7 +31,7 @@ use std::{
 };
 use tokio::time::sleep;
 
-/// The approval request of a new fix is stored a moment after the fix.
+/// A vote can reach a replica that has not seen a new fix yet.
 const NOT_FOUND_RETRIES: usize = 10;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
