@@ -55,17 +55,17 @@ dist: ## Write the release archive to target/dist
 	@cargo build --profile dist --locked --package opsdeck
 	@scripts/dist.sh "$(TARGET_DIR)/dist/opsdeck" "$(TARGET_DIR)/dist"
 
-test: ## Run the Rust, conformance and browser tests, and the quick lints; leave stages out with SKIP_STAGES=e2e
+test: ## Run the Rust, conformance and core browser tests, and the quick lints; leave stages out with SKIP_STAGES=e2e
 	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
 	@echo "== After make run, this takes about 45 minutes on 2 slow cores."
 	@scripts/test.sh $(TESTS)
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
-test-system: ## Run the other lints, the tests with a real API server, and the tutorials with their repairs on a real node; needs root
-	@scripts/test.sh +$(SYSTEM_LINTS),script_tests bundle build scenarios cluster +clippy tutorial
+test-system: ## Run the other lints, the scenarios with a real API server, and the tutorials with their repairs on a real node; needs root
+	@scripts/test.sh +$(SYSTEM_LINTS),script_tests bundle build scenarios +clippy tutorial
 
-test-slow: ## Run the slow tests that make test and make test-system leave out
-	@scripts/test.sh bundle build +slow_e2e slow_rust slow_cluster
+test-slow: ## Run the browser, Rust and cluster tests that make test and make test-system leave out
+	@scripts/test.sh bundle build +slow_e2e slow_rust cluster slow_cluster
 
 test-seeds: export OPSDECK_SEED := $(or $(OPSDECK_SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
 test-seeds: export OPSDECK_TIMELINES ?= 1000
@@ -92,7 +92,7 @@ test-cluster: ## Run the Rust tests that need a Kubernetes API server or helm; s
 	@scripts/test.sh scenarios cluster slow_cluster
 
 test-e2e: ## Run the browser tests; select some with ARGS='-g approval'
-	@scripts/test.sh bundle build e2e
+	@scripts/test.sh bundle build all_e2e
 
 test-node: ## Test the Helm chart on a real Kubernetes node; needs root; select tests with ARGS='-k https'
 	@scripts/test.sh embed real_node

@@ -3,7 +3,27 @@ import { availableParallelism } from "node:os";
 
 const EVERY_PAGE = "every-page.spec.ts";
 const DEV_LOOP = "dev-loop.spec.ts";
-const SLOW = /@slow/;
+// A browser test takes seconds of CPU time, so `make test` runs only these files, without
+// their tests marked `@slow`. They cover sessions, hostile text, hydration, live updates, and the
+// path from an incident to its fix.
+const CORE = [
+  "agents",
+  "approvals",
+  "authentication",
+  "diagnosis",
+  "hydration",
+  "incident-page",
+  "incidents",
+  "injection",
+  "live",
+  "login",
+  "operations",
+  "sign-in",
+  "tour",
+  "user-switch",
+];
+// Playwright matches against the path, the title and the tags, joined by spaces.
+const IS_CORE = new RegExp(`/(${CORE.join("|")})\\.spec\\.ts (?!.*@slow)`);
 
 export default defineConfig({
   globalSetup: "./global-setup.ts",
@@ -40,8 +60,8 @@ export default defineConfig({
     },
   },
   projects: [
-    { name: "tests", testDir: "tests", testIgnore: [EVERY_PAGE, DEV_LOOP], grepInvert: SLOW },
-    { name: "slow", testDir: "tests", grep: SLOW },
+    { name: "core", testDir: "tests", grep: IS_CORE },
+    { name: "slow", testDir: "tests", testIgnore: [EVERY_PAGE, DEV_LOOP], grepInvert: IS_CORE },
     { name: "every-page", testDir: "tests", testMatch: EVERY_PAGE },
     { name: "dev-loop", testDir: "tests", testMatch: DEV_LOOP },
     { name: "shots", testDir: "shots", testMatch: "*.shots.ts" },

@@ -22,7 +22,7 @@ tools_of() {
     conformance) echo python curl ;;
     lint_js | agents | contract) echo "$1" ;;
     script_tests) echo contract git ;;
-    e2e | slow_e2e | every_page | shots) echo browser ;;
+    e2e | slow_e2e | all_e2e | every_page | shots) echo browser ;;
     dev_loop) echo browser trunk git ;;
     archive | size) echo curl nodejs ;;
     tutorial | real_node | shops | timeline) echo node contract agents browser ;;
@@ -175,15 +175,18 @@ script_tests() {
     python3 -m pytest -p no:cacheprovider scripts/tests ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
 }
 
-# browser_tests PROJECT: runs a project of end2end/playwright.config.ts.
+# browser_tests SCRIPT: runs a script of end2end/package.json.
 browser_tests() {
   CHROMIUM=$(find_chromium) OPSDECK_BIN=${OPSDECK_BIN:-$TARGET/debug/opsdeck} \
     npm run --silent --prefix end2end "$1" -- ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
 }
 
-e2e() { browser_tests test; }
+e2e() { browser_tests core; }
 
 slow_e2e() { browser_tests slow; }
+
+# Both in one run, because ARGS can select tests in only one of them.
+all_e2e() { browser_tests test; }
 
 every_page() { browser_tests every-page; }
 

@@ -25,7 +25,7 @@ test("filter shows the masked file", async ({ page }) => {
   await expect(page.locator(".diff")).toContainText("password: ***");
 });
 
-test("page reloads its content and keeps the focus", { tag: "@slow" }, async ({ page }) => {
+test("page reloads its content and keeps the focus", async ({ page }) => {
   await open(page, "/changes");
   const status = page.locator(".fresh [role=status]");
   await expect(status).toHaveText("Live");

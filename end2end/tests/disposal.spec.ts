@@ -123,7 +123,7 @@ async function walk(page: Page, addresses: string[]) {
 
 test.beforeEach(({ page }) => page.addInitScript(installControls));
 
-test("every page can be left during an update", { tag: "@slow" }, async ({ page, api }) => {
+test("every page can be left during an update", async ({ page, api }) => {
   test.setTimeout(600_000);
   // Only the server renders an editor.
   const all = (await pages(api)).filter(({ name }) => name !== "workload-restart");

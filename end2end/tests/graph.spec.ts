@@ -6,7 +6,7 @@ async function incident(api: Api, prefix: string): Promise<string> {
 }
 
 for (const colorScheme of ["light", "dark"] as const) {
-  test.describe(`on a small phone, ${colorScheme}`, { tag: colorScheme === "dark" ? "@slow" : [] }, () => {
+  test.describe(`on a small phone, ${colorScheme}`, () => {
     test.use({ viewport: { width: 360, height: 740 }, colorScheme });
 
     test("graph fits and has its numbers", async ({ page, api }) => {

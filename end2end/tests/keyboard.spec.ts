@@ -123,7 +123,7 @@ test.describe("with its own server", () => {
   });
 });
 
-test("search without a response times out", { tag: "@slow" }, async ({ page }) => {
+test("search without a response times out", async ({ page }) => {
   await open(page, "/");
   await page.route("**/api/v1/search?*", () => {});
   await page.keyboard.press("Control+k");

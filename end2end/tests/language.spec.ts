@@ -23,7 +23,7 @@ test("the language of a link is kept", async ({ page }) => {
 test.describe("in a Brazilian browser", () => {
   test.use({ locale: "pt-BR", javaScriptEnabled: false });
 
-  test("all labels are translated", { tag: "@slow" }, async ({ page, api }) => {
+  test("all labels are translated", async ({ page, api }) => {
     test.slow();
     const translations: string[] = Object.values(JSON.parse(readFileSync("../app/locales/pt-BR.json", "utf8")));
     const addresses = [...(await pages(api)).map(({ address }) => address), "/runbooks/new", "/wallboard"];

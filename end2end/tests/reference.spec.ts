@@ -4,7 +4,7 @@ import { findViolations, expect, PHONE, SIGNED_OUT, test } from "../fixtures.ts"
 test.use({ storageState: SIGNED_OUT });
 
 for (const theme of ["light", "dark"]) {
-  test(`reference page is accessible, ${theme}`, { tag: "@slow" }, async ({ page }) => {
+  test(`reference page is accessible, ${theme}`, async ({ page }) => {
     await page.goto(`/docs/api?theme=${theme}`);
     for (const name of ["incidents", "approvals", "schemas"]) await page.getByRole("heading", { name, exact: true }).click();
     // Checks one element of each type, because checking all would take minutes.

@@ -209,7 +209,7 @@ test("settings show provider, groups and keys", async ({ page, site }) => {
   expect(await findViolations(page, ["#access"])).toEqual([]);
 });
 
-test.describe("with short sessions", { tag: "@slow" }, () => {
+test.describe("with short sessions", () => {
   test.use({ sessionLifetime: "5s" });
 
   test("renewal keeps the draft, until the person is removed", async ({ page, site }) => {

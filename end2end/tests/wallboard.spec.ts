@@ -6,7 +6,7 @@ import { startServer } from "../server.ts";
 const detected = (name: string) => ({ ...incident(name), status: { state: "Detected" } });
 
 for (const theme of ["light", "dark"]) {
-  test(`wallboard can be read from a distance, ${theme}`, { tag: theme === "dark" ? "@slow" : [] }, async ({ page }) => {
+  test(`wallboard can be read from a distance, ${theme}`, async ({ page }) => {
     await page.setViewportSize({ width: 3840, height: 2160 });
     await page.goto(`/wallboard?theme=${theme}`);
     // The content must not be replaced or fade while it is checked.

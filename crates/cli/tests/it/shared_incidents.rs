@@ -375,6 +375,7 @@ fn history(preview: &Preview, key: &str, incident: &Value) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "slow: waits for the proof of a fix"]
 async fn history_and_postmortem_have_member_fixes() {
     const WORKLOADS: [&str; 4] = ["clickstream", "statements", "digest", "inbox"];
     let preview = Preview::with_fixes().await;

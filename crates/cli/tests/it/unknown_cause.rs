@@ -116,6 +116,7 @@ async fn restart_of_dependency_ends_unknown_cause() {
 }
 
 #[tokio::test]
+#[ignore = "slow: waits for the proof of a fix"]
 async fn fix_without_incident_is_proven_and_undone() {
     let preview = Preview::start().await;
     let incidents = || preview.read("incidents")["items"].as_array().unwrap().len();
