@@ -70,6 +70,8 @@ pub struct Incident<'a> {
     /// The results of [`responses::merged_into`] and [`responses::joined`].
     pub merged: Vec<&'a Issue>,
     pub joined: Vec<&'a Issue>,
+    /// The incidents that were acknowledged when they left the present outage.
+    pub former_members: Vec<&'a Issue>,
     /// The open incident into which this one has merged.
     pub root: Option<&'a Issue>,
     /// The policies that escalate the notices to affected teams.
@@ -89,6 +91,7 @@ impl<'a> Incident<'a> {
             was_closed: false,
             merged: Vec::new(),
             joined: Vec::new(),
+            former_members: Vec::new(),
             root: None,
             escalations: Vec::new(),
             own_namespace,
@@ -102,9 +105,15 @@ impl<'a> Incident<'a> {
         Self {
             joined: responses::joined(self.issue, &merged),
             merged,
+            former_members: responses::former_members(self.issue, issues()),
             root: responses::root_of(self.issue, issues()),
             ..self
         }
+    }
+
+    /// Returns the incidents through which an affected team can answer its notice.
+    pub(crate) fn members(&self) -> impl Iterator<Item = &'a Issue> {
+        self.joined.iter().chain(&self.former_members).copied()
     }
 
     pub fn own_key(&self, record: &DeliveryRecord) -> AlertKey {

@@ -237,7 +237,9 @@ impl Term<'_> {
         self.incident_logs.unsent(address, &issue, unsent);
         // The acknowledgement of a root counts for its merged incidents, and theirs for the root.
         if write.record.seen != stored.seen {
-            let others = incident.merged.iter().copied().chain(incident.root).map(key_of);
+            let former_roots = responses::former_roots(&issue, snapshot.believed_issues());
+            let roots = incident.root.into_iter().chain(former_roots);
+            let others = incident.merged.iter().copied().chain(roots).map(key_of);
             for other in others.filter(|other| self.pagers.holders.contains(other)) {
                 self.queue.add(other);
             }

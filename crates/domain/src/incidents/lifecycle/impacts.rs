@@ -185,6 +185,17 @@ impl<'a> Roots<'a> {
                 }
                 _ => {}
             }
+            let is_left = |merge: &&Merge| impact.merge.as_ref().is_none_or(|it| it.root != merge.root);
+            if let Some(merge) = former.merge.as_ref().filter(is_left)
+                && merge.is_foreign
+                && merge.ended_at.is_none()
+                && responses::is_acknowledged(issue)
+            {
+                impact.former_merge = Some(Merge {
+                    ended_at: Some(self.now()),
+                    ..merge.clone()
+                });
+            }
             changes.extend(write(issue, &former, &impact, edit));
         }
         let replaced: BTreeSet<_> = changes.iter().map(|change| &change.address).collect();
@@ -207,13 +218,16 @@ impl<'a> Roots<'a> {
                 root: id(&root.resource),
                 is_same_outage: root.former_nodes.iter().any(|node| id(node) == problem),
                 is_foreign: root.resource.namespace != issue.spec.resource.namespace,
+                has_recovered: false,
                 ended_at: None,
             });
         }
         let mut merge = stored.filter(|_| !is_watched)?;
-        if !self.lasting.contains_key(&merge.root) && recovery::health(issue, self.observation) != Health::Failing {
+        let health = || recovery::health(issue, self.observation);
+        if !self.lasting.contains_key(&merge.root) && health() != Health::Failing {
             merge.ended_at.get_or_insert(self.now());
         }
+        merge.has_recovered = merge.is_foreign && merge.ended_at.is_none() && health() == Health::Serving;
         Some(merge)
     }
 

@@ -36,6 +36,8 @@ pub(crate) struct Impact {
     pub old: Option<OldFault>,
     pub spread: Option<Spread>,
     pub merge: Option<Merge>,
+    /// The merge that an acknowledged incident had until its root stopped explaining it.
+    pub former_merge: Option<Merge>,
     pub closing: Option<Closing>,
     /// A change or a deletion came before the latest recovery.
     pub is_repaired: bool,
@@ -98,6 +100,9 @@ pub(crate) struct Merge {
     /// The root is the next cause of the same outage, as after the deletion of a cordoned node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_same_outage: bool,
+    /// The object serves again, while the problem of a foreign root lasts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_recovered: bool,
     pub ended_at: Option<Timestamp>,
 }
 

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     access::visibility::Visibility,
-    storage::{planned_write::PlannedWrite, stored::WriteError},
+    storage::{object::whole_second, planned_write::PlannedWrite, stored::WriteError},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -479,6 +479,34 @@ pub fn root_of<'a>(merged: &Issue, issues: impl Iterator<Item = &'a Issue>) -> O
     let merge = Impact::of(merged).merge.filter(|merge| merge.ended_at.is_none())?;
     let is_root = |issue: &&Issue| Impact::of(issue).spread.is_some_and(|spread| spread.root == merge.root);
     issues.filter(|issue| is_open(issue)).find(is_root)
+}
+
+/// Returns the incidents that were acknowledged when they left the present outage of `root`.
+///
+/// The database is back, and no longer explains the open incident of `ledger`, whose pods wait for
+/// their restart. The notice to that team lasts, and must stay acknowledged.
+pub(crate) fn former_members<'a>(root: &Issue, issues: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issue> {
+    let Some(spread) = Impact::of(root).spread else {
+        return Vec::new();
+    };
+    let start = spread.opened_at().max(root.created_or_zero());
+    let has_left = |issue: &&Issue| {
+        Impact::of(issue).former_merge.is_some_and(|merge| {
+            merge.root == spread.root
+                && merge.ended_at >= Some(start)
+                && annotations::acknowledgement(issue).is_some_and(|act| act.at.map(whole_second) <= merge.ended_at)
+        })
+    };
+    joined(root, &Vec::from_iter(issues.filter(has_left)))
+}
+
+/// Returns the incidents for which `member` can be one of the former members.
+pub fn former_roots<'a>(member: &Issue, issues: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issue> {
+    let Some(merge) = Impact::of(member).former_merge else {
+        return Vec::new();
+    };
+    let is_root = |issue: &&Issue| Impact::of(issue).spread.is_some_and(|spread| spread.root == merge.root);
+    issues.filter(is_root).collect()
 }
 
 /// Returns those of the merged incidents that were the beginning of the root's present outage.

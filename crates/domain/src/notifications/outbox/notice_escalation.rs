@@ -76,8 +76,8 @@ pub(super) fn advance(
     let (mut next_times, mut told, mut calls) = (Vec::new(), BTreeSet::new(), BTreeMap::<_, Call>::new());
     for namespace in spread.namespaces.keys().filter(|_| !policies.is_empty()) {
         // An answer in the shared pager acknowledges the root, but must not end a team's escalation.
-        let mut own = (incident.joined.iter()).filter(|it| it.spec.resource.namespace == *namespace);
-        let is_acknowledged = |joined: &&Issue| {
+        let mut own = incident.members().filter(|it| it.spec.resource.namespace == *namespace);
+        let is_acknowledged = |joined: &Issue| {
             let concern = Concern {
                 issue: joined,
                 joined: &[],

@@ -114,7 +114,7 @@ impl Situation {
             let gets_root = route.covers(root) && selects_start(route, root);
             // Otherwise the alert of a joined incident would ring on beside that of its root.
             if gets_root {
-                acknowledged_at = acknowledged_at.max(concern(root, &[], route).acknowledged_at());
+                acknowledged_at = acknowledged_at.max(concern_of_merged(issue, root, route).acknowledged_at());
             } else {
                 let team = team_responses::acknowledgement(root, &issue.spec.resource.namespace);
                 acknowledged_at = acknowledged_at.max(team.and_then(|act| act.at));
@@ -160,7 +160,7 @@ impl Situation {
             is_cluster_wide: false,
         };
         let is_of_team = |it: &&Issue| objects.iter().any(|own| own.namespace == it.spec.resource.namespace);
-        let concerns = || incident.joined.iter().copied().filter(is_of_team).map(concern);
+        let concerns = || incident.members().filter(is_of_team).map(concern);
         let recovery = spread.ended_at.map(|_| Reason::Recovering);
         Self {
             outage: Outage {
@@ -232,4 +232,15 @@ pub(super) fn concern<'a>(issue: &'a Issue, joined: &'a [&'a Issue], route: &Rou
         Concern::whole(issue, joined)
     };
     whole.limited_to(|namespace| selects_namespace(route, namespace))
+}
+
+/// Returns the concern that an acknowledgement of `root` must cover to stop the alert of `merged`.
+/// A root stops affecting a namespace also when its workload goes on failing for another reason.
+fn concern_of_merged<'a>(merged: &Issue, root: &'a Issue, route: &Route) -> Concern<'a> {
+    let (mut concern, namespace) = (concern(root, &[], route), &merged.spec.resource.namespace);
+    let has_recovered = Impact::of(merged).merge.is_some_and(|merge| merge.has_recovered);
+    if !has_recovered && !namespace.is_empty() && selects_namespace(route, namespace) {
+        concern.namespaces.push(namespace.clone());
+    }
+    concern
 }

@@ -195,7 +195,8 @@ impl<'a> PagerStates<'a> {
     fn holders(&self) -> &[&'a Issue] {
         self.holders.get_or_init(|| {
             let mut issues = (self.issues)();
-            issues.retain(|issue| is_open(issue) || Impact::of(issue).merge.is_some());
+            let has_merged = |impact: Impact| impact.merge.is_some() || impact.former_merge.is_some();
+            issues.retain(|issue| is_open(issue) || has_merged(Impact::of(issue)));
             issues
         })
     }

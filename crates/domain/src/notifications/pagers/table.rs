@@ -110,7 +110,7 @@ pub enum Ring {
 pub fn step(facts: &Facts, stored: Option<PagerAlert>, new_key: impl FnOnce(Ring) -> AlertKey) -> Step {
     let alert = stored.and_then(|alert| with_answer(alert, facts));
     let reason = first_row(facts, alert.as_ref());
-    let (alert, requests) = match (reason, alert) {
+    let (mut alert, requests) = match (reason, alert) {
         (Row::Ring(ring), former) => ring_anew(facts, former, new_key(ring)),
         (Row::Inherit, _) => {
             let inherited = step(facts, facts.inheritance().cloned(), new_key);
@@ -135,6 +135,13 @@ pub fn step(facts: &Facts, stored: Option<PagerAlert>, new_key: impl FnOnce(Ring
         (Row::End, Some(alert)) => (None, vec![give_up(alert, facts.now)]),
         (_, alert) => (alert, Vec::new()),
     };
+    // An acknowledged relapse takes over the earlier alert, so taking that back rings at once.
+    if facts.need == Need::Acknowledged
+        && let Some(alert) = &mut alert
+        && alert.state == AlertState::Acknowledged
+    {
+        alert.outage.opened_at = alert.outage.opened_at.max(facts.outage.opened_at);
+    }
     Step {
         alert,
         requests,
@@ -168,7 +175,7 @@ fn first_row(facts: &Facts, alert: Option<&PagerAlert>) -> Row {
         (N::Page | N::Relapse, _) if is_called && !is_first => Row::Ring(Ring::Called),
         (N::Page, _) if is_of_earlier_outage => Row::Ring(Ring::NextOutage),
         (N::Page | N::Relapse, _) if is_milder => Row::Ring(Ring::MoreSevere),
-        // A relapse waits only while its pager has not rung for it.
+        // A relapse waits only while its pager has not rung for it, and nobody has acknowledged it.
         (N::Page | N::Relapse, Has::Acknowledged) if is_first && !is_of_earlier_outage => {
             Row::Ring(Ring::Unacknowledged)
         }

@@ -43,7 +43,7 @@ pub struct Pager {
 #[serde(rename_all = "camelCase")]
 pub struct PagerAlert {
     pub key: AlertKey,
-    /// The outage at the first trigger.
+    /// The outage at the first trigger, or a relapse that somebody has acknowledged since.
     #[serde(flatten)]
     pub outage: Outage,
     pub state: AlertState,
