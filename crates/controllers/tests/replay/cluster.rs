@@ -60,6 +60,8 @@ pub(super) struct Pods {
     pub replicas: usize,
     pub ready: usize,
     pub unready: usize,
+    /// The longest time for which one of them ran between its last two crashes, in seconds.
+    pub looping_run: i64,
 }
 
 impl Cluster {
@@ -123,6 +125,7 @@ impl Cluster {
                 replicas: self.objects.get(&deployment.key)?["spec"]["replicas"].as_u64()? as usize,
                 ready: deployment.ready(),
                 unready: deployment.pods.len() - deployment.ready(),
+                looping_run: deployment.pods.iter().map(|pod| pod.looping_run).max().unwrap_or(0),
             })
         };
         self.deployments.iter().filter_map(count).collect()

@@ -375,10 +375,10 @@ impl Judge {
         }
         for Incident { object, .. } in &moment.incidents {
             let faults = self.workloads.faults(object);
-            let own = self.workloads.related(&faults).map(|(_, it)| it.unsettled_at).max();
+            let own = self.workloads.related(&faults).map(|(_, it)| it.settles_at()).max();
             // The judge does not know the workloads of a node or of a shared change.
-            let unsettled_at = own.or_else(|| self.workloads.iter().map(|(_, it)| it.unsettled_at).max());
-            if now - unsettled_at.unwrap_or(0) > INCIDENT_END && !self.reopened.contains(object) {
+            let settles_at = own.or_else(|| self.workloads.iter().map(|(_, it)| it.settles_at()).max());
+            if now - settles_at.unwrap_or(0) > INCIDENT_END && !self.reopened.contains(object) {
                 return Err(format!("invariant 4: the incident of {object} outlasts its faults"));
             }
         }

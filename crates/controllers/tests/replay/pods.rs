@@ -27,6 +27,8 @@ pub(super) struct Pod {
     pub node: String,
     pub is_ready: bool,
     pub deleted_at: Option<Timestamp>,
+    /// The seconds for which the container ran between its last two crashes in a row.
+    pub looping_run: i64,
     scheduled_at: Timestamp,
     ready_changed_at: Timestamp,
     state: State,
@@ -83,6 +85,7 @@ impl Pod {
             restarts: 0,
             failures: 0,
             last_run: None,
+            looping_run: 0,
             sidecar: None,
         }
     }
@@ -171,6 +174,7 @@ impl Pod {
                     .as_ref()
                     .map(|error| ("Unhealthy", format!("Liveness probe failed: {error}")));
                 self.failures = if age >= STABLE_TIME { 1 } else { self.failures + 1 };
+                self.looping_run = if self.failures > 1 { age.as_secs() } else { 0 };
                 let run =
                     json!({"exitCode": exit, "reason": reason, "startedAt": self.since, "finishedAt": around.now});
                 // The kubelet starts a container that it has stopped before it reports the end.

@@ -31,6 +31,7 @@ pub(super) struct Workload {
     /// The worst damage of this outage.
     worst: Option<Damage>,
     ready: usize,
+    looping_run: i64,
     has_crashed: bool,
     has_earlier_outage: bool,
     /// The last time at which a pod has failed, or a fault was injected.
@@ -118,6 +119,7 @@ impl Workload {
         if std::mem::replace(&mut self.ready, pods.ready) != pods.ready {
             self.unsettled_at = now;
         }
+        self.looping_run = pods.looping_run;
         let damage = Damage::of(pods);
         self.down_since = (damage == Some(Damage::Total)).then(|| self.down_since.unwrap_or(now));
         let Some(damage) = damage else { return false };
@@ -131,6 +133,12 @@ impl Workload {
         }
         let is_first = self.worst.replace(damage).is_none();
         !is_first || (self.injected.is_empty() && damage > Damage::Rollout)
+    }
+
+    /// Returns the time from which the workload counts as quiet. A container in a crash loop must
+    /// first run twice as long as before its last crash.
+    pub(super) fn settles_at(&self) -> i64 {
+        self.unsettled_at + 2 * self.looping_run
     }
 
     /// Returns whether Opsdeck can still count the last failure as the present outage.
