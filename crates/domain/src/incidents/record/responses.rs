@@ -491,13 +491,16 @@ pub(crate) fn former_members<'a>(root: &Issue, issues: impl Iterator<Item = &'a 
     };
     let start = spread.opened_at().max(root.created_or_zero());
     let has_left = |issue: &&Issue| {
-        Impact::of(issue).former_merge.is_some_and(|merge| {
-            merge.root == spread.root
-                && merge.ended_at >= Some(start)
-                && annotations::acknowledgement(issue).is_some_and(|act| act.at.map(whole_second) <= merge.ended_at)
-        })
+        let merge = Impact::of(issue).former_merge.filter(|merge| merge.root == spread.root);
+        let Some(left_at) = merge.and_then(|merge| merge.ended_at) else {
+            return false;
+        };
+        let acknowledged_at = annotations::acknowledgement(issue).and_then(|act| act.at);
+        left_at >= start && acknowledged_at.is_some_and(|at| whole_second(at) <= left_at)
     };
-    joined(root, &Vec::from_iter(issues.filter(has_left)))
+    // While the root still spreads, a closed incident must not hide the team's next failure.
+    let counts = |issue: &&Issue| is_open(issue) || spread.ended_at.is_some();
+    joined(root, &Vec::from_iter(issues.filter(counts).filter(has_left)))
 }
 
 /// Returns the incidents for which `member` can be one of the former members.
