@@ -61,11 +61,11 @@ test: ## Run the Rust, conformance and core browser tests, and the quick lints; 
 	@scripts/test.sh $(TESTS)
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
-test-system: ## Run the other lints, the scenarios with a real API server, and the tutorials with their repairs on a real node; needs root
-	@scripts/test.sh +$(SYSTEM_LINTS),script_tests bundle build scenarios +clippy tutorial
+test-system: ## Run the other lints, and the tutorials with their repairs on a real node; needs root
+	@scripts/test.sh bundle build +clippy $(SYSTEM_LINTS) script_tests tutorial
 
 test-slow: ## Run the browser, Rust and cluster tests that make test and make test-system leave out
-	@scripts/test.sh bundle build +slow_e2e slow_rust cluster slow_cluster
+	@scripts/test.sh bundle build +slow_e2e slow_rust scenarios cluster slow_cluster
 
 test-seeds: export OPSDECK_SEED := $(or $(OPSDECK_SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
 test-seeds: export OPSDECK_TIMELINES ?= 1000
