@@ -173,8 +173,9 @@ def test_edit_during_build_stops_the_run(clone):
 def test_make_test_all_has_every_stage(clone):
     known = clone.run("source scripts/stages.sh; for f in $(compgen -A function); do tools_of $f >~/x && echo $f; done")
     listed = re.search("Still open:(.*)", clone.run("make test-status").stdout)[1]
-    # `real_node` includes the tutorial.
-    assert set(known.stdout.split()) - set(listed.split()) == {"build", "bundle", "embed", "shots", "tutorial"}
+    # `real_node` includes the tutorial, and `all_e2e` is `e2e` with `slow_e2e`.
+    unlisted = set(known.stdout.split()) - set(listed.split())
+    assert unlisted == {"all_e2e", "build", "bundle", "embed", "shots", "tutorial"}
 
 
 @pytest.mark.parametrize(
