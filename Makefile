@@ -31,7 +31,7 @@ help: ## List all targets
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
 	@scripts/prerequisites.sh checkout run_disk dev_bundle
 	@echo "== Builds the dashboard and the server, then serves sample data."
-	@echo "== The first time takes about 17 minutes on 2 slow cores."
+	@echo "== The first time takes up to 19 minutes on 2 slow cores."
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
@@ -57,7 +57,7 @@ dist: ## Write the release archive to target/dist
 
 test: ## Run the Rust, conformance and core browser tests, and the quick lints; leave stages out with SKIP_STAGES=e2e
 	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
-	@echo "== After make run, this takes about 45 minutes on 2 slow cores."
+	@echo "== After make run, this takes about 30 minutes on 2 slow cores."
 	@scripts/test.sh $(TESTS)
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
