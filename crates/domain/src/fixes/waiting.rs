@@ -139,7 +139,11 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
         Presence::Absent | Presence::OtherRemedy => record.unsupported_since.or(Some(now)),
         Presence::Confirmed | Presence::Unconfirmed | Presence::Unknown => None,
     };
-    if let Some(reason) = withdrawal(plan, &record, incident) {
+    // A vote can wait for the controller until the fix is outdated too. Only the rejection keeps
+    // Opsdeck from proposing the change again, so it comes first.
+    if let Some(message) = record.rejection() {
+        reject(&mut record, message, now);
+    } else if let Some(reason) = withdrawal(plan, &record, incident) {
         record.end(FixState::Withdrawn, reason, now);
     } else if let Some(repair) = incident.repair_since(&record) {
         withdraw_outdated(&mut record, repair.describe(), now);
@@ -244,8 +248,7 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
     let state = match record.evaluate(approval, obstacle.is_none()).outcome(now) {
         Outcome::Rejected => {
             let message = rejection(approval);
-            set_decision(record, ApprovalState::Rejected, now);
-            return record.end(FixState::Rejected, message, now);
+            return reject(record, message, now);
         }
         Outcome::Expired => {
             set_decision(record, ApprovalState::Expired, now);
@@ -278,6 +281,11 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
         }
         Ok(clearance) => record.start(clearance),
     }
+}
+
+fn reject(record: &mut FixRecord, message: Phrase, now: Timestamp) {
+    set_decision(record, ApprovalState::Rejected, now);
+    record.end(FixState::Rejected, message, now);
 }
 
 impl FixRecord {
