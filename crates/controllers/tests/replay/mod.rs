@@ -240,6 +240,7 @@ replays! {
     zone_with_only_broker_takes_its_clients,
     #[slow]
     // Large clusters and long timelines, which take more than about three seconds each.
+    acknowledged_member_rings_when_it_fails_again,
     acknowledged_outage_rings_after_next_deploy,
     acknowledgement_leaves_alert_of_ended_incident,
     affected_teams_get_one_message,

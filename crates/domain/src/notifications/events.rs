@@ -113,7 +113,8 @@ impl<'a> Incident<'a> {
 
     /// Returns the incidents through which an affected team can answer its notice.
     pub(crate) fn members(&self) -> impl Iterator<Item = &'a Issue> {
-        self.joined.iter().chain(&self.former_members).copied()
+        let all = self.joined.iter().chain(&self.former_members).copied();
+        all.filter(|member| responses::is_of_present_spread(self.issue, member))
     }
 
     pub fn own_key(&self, record: &DeliveryRecord) -> AlertKey {

@@ -1,5 +1,6 @@
 # The incident of ledger stays open beside the acknowledged database, and stops the notice to `bank`.
-# After the repair, the database no longer explains it. Only `bank` can make the notice ring again.
+# After the repair, the database no longer explains it. The notice rings again only when `bank` takes
+# its acknowledgement back, and not when it repeats it.
 invariants: [pager, bank]
 start:
   - node: node-1
@@ -20,6 +21,8 @@ at 20s:
 at 30s:
   - {crash: bank/ledger, for: 155s, lines: ["FATAL dial tcp postgres.data.svc.cluster.local:8080: connect: connection refused"]}
 at 2m:
+  - {person: bank/ledger, does: acknowledge, rights: bank}
+at 3m:
   - {person: bank/ledger, does: acknowledge, rights: bank}
 at 3m40s:
   - {person: bank/ledger, does: unacknowledge, rights: bank}

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     access::visibility::Visibility,
-    storage::{object::whole_second, planned_write::PlannedWrite, stored::WriteError},
+    storage::{planned_write::PlannedWrite, stored::WriteError},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -492,15 +492,33 @@ pub(crate) fn former_members<'a>(root: &Issue, issues: impl Iterator<Item = &'a 
     let start = spread.opened_at().max(root.created_or_zero());
     let has_left = |issue: &&Issue| {
         let merge = Impact::of(issue).former_merge.filter(|merge| merge.root == spread.root);
-        let Some(left_at) = merge.and_then(|merge| merge.ended_at) else {
-            return false;
+        let left_at = merge.and_then(|merge| merge.ended_at);
+        // An open incident keeps its acknowledgement through a relapse.
+        let began = if is_open(issue) {
+            opened_at(issue)
+        } else {
+            failed_at(issue)
         };
-        let acknowledged_at = annotations::acknowledgement(issue).and_then(|act| act.at);
-        left_at >= start && acknowledged_at.is_some_and(|at| whole_second(at) <= left_at)
+        left_at.is_some_and(|at| start.max(began) <= at)
     };
     // While the root still spreads, a closed incident must not hide the team's next failure.
     let counts = |issue: &&Issue| is_open(issue) || spread.ended_at.is_some();
-    joined(root, &Vec::from_iter(issues.filter(counts).filter(has_left)))
+    let members: Vec<_> = issues.filter(counts).filter(has_left).collect();
+    joined(root, &members)
+}
+
+/// Returns whether a member or its acknowledgement is from the present effect of `root` on others.
+///
+/// `ledger` recovers while its database stays broken, and fails again an hour later. Its first
+/// incident has ended long before, so the response to that does not count for the new notice.
+pub(crate) fn is_of_present_spread(root: &Issue, member: &Issue) -> bool {
+    let start = Impact::of(root).spread.unwrap_or_default().opened_at();
+    let acknowledged_at = annotations::acknowledgement(member).and_then(|act| act.at);
+    has_lasted_until(member, start) || acknowledged_at >= Some(start)
+}
+
+fn has_lasted_until(issue: &Issue, start: Timestamp) -> bool {
+    closed_at(issue).is_none_or(|at| start.duration_since(at) < MAX_JOIN_LEAD)
 }
 
 /// Returns the incidents for which `member` can be one of the former members.
@@ -522,9 +540,7 @@ pub fn joined<'a>(root: &Issue, merged: &[&'a Issue]) -> Vec<&'a Issue> {
         MAX_JOINED_AGE
     };
     let is_of_outage = |issue: &&Issue| {
-        start.duration_since(failed_at(issue)) < max_age
-            && closed_at(issue).is_none_or(|at| start.duration_since(at) < MAX_JOIN_LEAD)
-            && !impact::is_old(issue)
+        start.duration_since(failed_at(issue)) < max_age && has_lasted_until(issue, start) && !impact::is_old(issue)
     };
     merged.iter().copied().filter(is_of_outage).collect()
 }
