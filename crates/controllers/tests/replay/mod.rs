@@ -292,6 +292,7 @@ replays! {
     foreign_variable_never_blames_healthy_service,
     four_flaps_page_once,
     gradually_returning_pool_pages_nobody,
+    host_does_not_join_next_failure_of_its_clients,
     host_failing_unchanged_clients_is_blamed,
     host_with_healthy_users_is_not_blamed,
     host_without_recovered_client_is_superseded,

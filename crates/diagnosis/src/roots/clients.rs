@@ -18,8 +18,12 @@ use super::{
 };
 use crate::{
     facts::Index,
-    graph::{Relation, errors::is_host},
-    model::{FoldReason, Infrastructure, ResourceRef, time::SAME_START},
+    graph::{
+        Relation,
+        errors::{is_address, is_host, target},
+        peers::have_same_domain,
+    },
+    model::{FoldReason, Infrastructure, ResourceRef, text::has_word, time::SAME_START},
     rules::{routers::passes_on_errors, settle::has_settled},
 };
 
@@ -126,11 +130,32 @@ pub(super) fn add_former_roots(index: &Index<'_>, roots: &mut [Root]) {
         .iter_mut()
         .filter(|it| it.expected.is_none() && it.affected.len() >= MIN_AFFECTED)
     {
-        let former = root.affected.iter().filter_map(|it| index.cluster.past.roots.get(it));
+        let former = root.affected.iter().filter_map(|client| {
+            let former = index.cluster.past.roots.get(client)?;
+            (!has_left_host(index, root, client, former)).then_some(former)
+        });
         let ended = former.filter(|it| (is_host(it) || it.has_parts()) && !present.contains(*it));
         let ended: Vec<ResourceRef> = ended.cloned().collect();
         root.symptom.affected.extend(ended);
     }
+}
+
+/// Returns whether the error of a client has turned from a host to another server. That is a second
+/// failure, and `root` is not the cause of the first.
+fn has_left_host(index: &Index<'_>, root: &Root, client: &ResourceRef, former: &ResourceRef) -> bool {
+    let Some(workload) = index.workload(client).filter(|_| is_host(former)) else {
+        return false;
+    };
+    // An address or a name of the same domain can stand for the same host.
+    let is_other = |server: ResourceRef| {
+        let is_alias = is_address(&server.name) || is_address(&former.name) || have_same_domain(&server, former);
+        !is_host(&server) || (server != *former && !is_alias)
+    };
+    let effects = root.effects.iter().filter(|it| it.resource == *client);
+    let mut lines = effects.filter_map(|it| it.fact.as_ref().map(|fact| fact.as_str()));
+    // The error of a proxy or of a lookup names both servers.
+    let names_host = lines.clone().any(|line| has_word(&line.to_lowercase(), &former.name));
+    !names_host && lines.any(|line| target(index, workload, line).is_some_and(is_other))
 }
 
 /// Adds the failed requests of each ingress controller to the outage of its backends.
