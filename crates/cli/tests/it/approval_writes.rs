@@ -23,13 +23,19 @@ fn object(kind: &str, name: &str, spec: Value) -> Value {
     })
 }
 
+/// The request and its plan have the same actions. With others, an approval would need a hash
+/// whenever the plan is created in a later second than the request.
+fn actions() -> Value {
+    json!([{"type": "DeletePod", "params": {"pod": "checkout-1"}}])
+}
+
 fn request(required: i32) -> Value {
     object(
         "ApprovalRequest",
         REQUEST,
         json!({
             "issueRef": {"name": "checkout-oom"}, "remediationPlanRef": "checkout-oom-plan-1", "policyRef": "shop-changes",
-            "ruleName": "the-rule", "requestedActions": [{"type": "DeletePod", "params": {"pod": "checkout-1"}}],
+            "ruleName": "the-rule", "requestedActions": actions(),
             "requester": "chatcli-operator", "timeoutMinutes": 30, "requiredApprovers": required,
         }),
     )
@@ -39,7 +45,7 @@ fn plan(attempt: i32) -> Value {
     object(
         "RemediationPlan",
         "checkout-oom-plan-1",
-        json!({"issueRef": {"name": "checkout-oom"}, "attempt": attempt, "strategy": "restart", "actions": [{"type": "DeletePod"}]}),
+        json!({"issueRef": {"name": "checkout-oom"}, "attempt": attempt, "strategy": "restart", "actions": actions()}),
     )
 }
 
@@ -383,11 +389,26 @@ async fn changed_actions_need_hash() {
 #[tokio::test]
 async fn new_request_needs_no_hash() {
     let mut edited = plan(1);
-    edited["spec"]["actions"] = request(1)["spec"]["requestedActions"].take();
     edited["metadata"]["generation"] = 3.into();
     let app = TestApp::with_approval_controller(vec![edited, request(1)], KEYS).await;
     let approved = vote(&app, "approve", OPERATOR, r#"{"approver":"Mira"}"#).await;
     assert_eq!(approved.json()["spec"]["state"], "Approved");
+}
+
+#[tokio::test]
+async fn newer_plan_with_other_actions_needs_hash() {
+    for (actions, is_refused) in [(actions(), false), (json!([{"type": "DeletePod"}]), true)] {
+        let (request, mut newer) = (request(1), plan(1));
+        newer["metadata"]["creationTimestamp"] = Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string().into();
+        newer["spec"]["actions"] = actions;
+        let app = TestApp::with_approval_controller(vec![request, newer], KEYS).await;
+        let response = vote(&app, "approve", OPERATOR, r#"{"approver":"Mira"}"#).await;
+        if is_refused {
+            response.assert_error(409, "plan_changed");
+        } else {
+            assert_eq!(response.json()["spec"]["state"], "Approved");
+        }
+    }
 }
 
 #[tokio::test]
@@ -535,7 +556,8 @@ async fn concurrent_votes_are_counted_once() {
         assert_eq!(decisions.len(), 1, "only the deciding vote returns the decision");
         for late in refused {
             let reason = late.json()["reason"].clone();
-            assert!(late.status == 409 && (reason == "already_voted" || reason == "already_decided"));
+            let is_late = late.status == 409 && (reason == "already_voted" || reason == "already_decided");
+            assert!(is_late, "round {round}: {}", late.text);
             let by = late.json()["by"].as_str().expect("who decided").to_owned();
             assert!(voters.iter().any(|voter| by.contains(voter)), "{by}");
         }
