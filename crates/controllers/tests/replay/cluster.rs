@@ -62,6 +62,8 @@ pub(super) struct Pods {
     pub unready: usize,
     /// The longest time for which one of them ran between its last two crashes, in seconds.
     pub looping_run: i64,
+    /// The errors of the pods that have crashed, and have not been ready since.
+    pub errors: Vec<String>,
 }
 
 impl Cluster {
@@ -126,6 +128,7 @@ impl Cluster {
                 ready: deployment.ready(),
                 unready: deployment.pods.len() - deployment.ready(),
                 looping_run: deployment.pods.iter().map(|pod| pod.looping_run).max().unwrap_or(0),
+                errors: deployment.pods.iter().filter_map(|pod| pod.error.clone()).collect(),
             })
         };
         self.deployments.iter().filter_map(count).collect()

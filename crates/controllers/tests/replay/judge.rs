@@ -78,6 +78,7 @@ struct Answer {
     pager: Option<String>,
     /// The namespaces that were failing when a person closed the incident. None for other deeds.
     closed_for: Option<BTreeSet<String>>,
+    at: i64,
     until: i64,
 }
 
@@ -138,7 +139,7 @@ impl Judge {
             self.add_reason(faults.clone(), None);
         }
         match deed.does {
-            Does::Acknowledge => self.add_team_answer(&deed, &faults),
+            Does::Acknowledge => self.add_team_answer(&deed, &faults, now),
             Does::Unacknowledge => self.withdraw_team_answers(&deed, now),
             _ => {}
         }
@@ -170,6 +171,7 @@ impl Judge {
             deed,
             faults,
             pager: None,
+            at: now,
             until,
         });
     }
@@ -193,6 +195,7 @@ impl Judge {
             faults,
             pager: Some(alert.channel.clone()),
             closed_for: None,
+            at: now,
             until,
         });
     }
@@ -248,10 +251,12 @@ impl Judge {
             let faults = self.workloads.faults(name);
             for pager in &self.pagers {
                 let mut alerts = moment.pagers.of(pager).filter(|alert| alert.names_any(&faults));
+                let news_at = self.news_at(name, pager, moment);
+                let counts = |answer: &Answer| answer.deed.is_critical && Some(answer.at) >= news_at;
                 if moment.is_disturbed
                     || self.is_silenced(name, now)
                     || !self.policies.selects(pager, namespace(name))
-                    || self.answers_at(name, pager).any(|deed| deed.is_critical)
+                    || self.answers_at(name, pager).any(counts)
                     || alerts.clone().any(Alert::rings)
                 {
                     continue;
@@ -290,7 +295,8 @@ impl Judge {
                     deed.rights.contains(namespace(name)) && !at_pager().any(|it| it.names(&deed.object))
                 });
                 let of_team = of_team.filter(|deed| deed.reach == Reach::Team);
-                if alert.names(name) && !self.answers_at(name, &alert.channel).chain(of_team).any(counts) {
+                let answers = self.answers_at(name, &alert.channel).map(|it| &it.deed);
+                if alert.names(name) && !answers.chain(of_team).any(counts) {
                     return Err(format!("invariant 2: {} is acknowledged, but {name} is not", alert.key));
                 }
             }
@@ -424,7 +430,7 @@ impl Judge {
 
     /// An operator of an affected namespace answers for its own pager. The owner of the incident
     /// cannot withdraw that, so it is an answer of its own.
-    fn add_team_answer(&mut self, deed: &Deed, faults: &Faults) {
+    fn add_team_answer(&mut self, deed: &Deed, faults: &Faults, now: i64) {
         self.answers.push(Answer {
             deed: Deed {
                 object: deed.object.clone(),
@@ -435,6 +441,7 @@ impl Judge {
             faults: faults.clone(),
             pager: None,
             closed_for: None,
+            at: now,
             until: i64::MAX,
         });
     }
@@ -466,7 +473,7 @@ impl Judge {
             })
     }
 
-    fn answers_at<'a>(&'a self, name: &'a str, pager: &'a str) -> impl Iterator<Item = &'a Deed> {
+    fn answers_at<'a>(&'a self, name: &'a str, pager: &'a str) -> impl Iterator<Item = &'a Answer> {
         let is_of_team = self.policies.team_of(pager).is_some();
         let has_rights = move |answer: &&Answer| answer.deed.rights.contains(namespace(name));
         // Once its owner has closed the incident, a shared pager can have a notice too.
@@ -475,8 +482,19 @@ impl Judge {
         let of_teams = self.answers_about(name).filter(is_of_victim).filter(has_rights);
         let others = self.answers_for(name).filter(move |it| !is_of_team || has_rights(it));
         let answers = others.chain(of_teams);
-        let answers = answers.filter(move |answer| answer.pager.as_ref().is_none_or(|only| only == pager));
-        answers.map(|answer| &answer.deed)
+        answers.filter(move |answer| answer.pager.as_ref().is_none_or(|only| only == pager))
+    }
+
+    /// Returns the start of a failure that earlier answers do not cover: another error of the
+    /// workload, or for a team's own pager its failure after a recovery.
+    fn news_at(&self, name: &str, pager: &str, moment: &Moment<'_>) -> Option<i64> {
+        let team = self.policies.team_of(pager);
+        let returned_at = team.and_then(|team| self.workloads.returned_at(team, moment.now));
+        // The outage of the clients goes on, whatever their server logs. A fix has its own pages.
+        if self.workloads.has_clients(name) || moment.under_repair.iter().any(|it| it == name) {
+            return returned_at;
+        }
+        returned_at.max(self.workloads.get(name)?.other_fault_at)
     }
 
     fn is_shown(&self, name: &str, moment: &Moment<'_>) -> bool {

@@ -29,6 +29,8 @@ pub(super) struct Pod {
     pub deleted_at: Option<Timestamp>,
     /// The seconds for which the container ran between its last two crashes in a row.
     pub looping_run: i64,
+    /// The first line that the last crash has logged, until the pod is ready again.
+    pub error: Option<String>,
     scheduled_at: Timestamp,
     ready_changed_at: Timestamp,
     state: State,
@@ -86,6 +88,7 @@ impl Pod {
             failures: 0,
             last_run: None,
             looping_run: 0,
+            error: None,
             sidecar: None,
         }
     }
@@ -126,6 +129,9 @@ impl Pod {
             && age.as_secs() % PROBE_SECONDS == 0
         {
             traces.event = Some(("Unhealthy", format!("Readiness probe failed: {error}")));
+        }
+        if is_ready {
+            self.error = None;
         }
         if is_ready != self.is_ready {
             (self.is_ready, self.ready_changed_at) = (is_ready, now);
@@ -170,6 +176,7 @@ impl Pod {
                     ..
                 } = crash.filter(|crash| age >= crash.after)?;
                 traces.lines.clone_from(lines);
+                self.error = lines.first().cloned();
                 traces.event = probe
                     .as_ref()
                     .map(|error| ("Unhealthy", format!("Liveness probe failed: {error}")));

@@ -9,6 +9,15 @@ use std::{collections::BTreeMap, env, fmt::Write as _, fs, ops::Range, path::Pat
 const CLUSTER: &str = "tests/replay/seeds.yaml";
 const WORKLOADS: [&str; 3] = ["shop/cart", "bank/ledger", "data/postgres"];
 const CLIENTS: [&str; 2] = ["shop/cart", "bank/ledger"];
+/// A third team, which only some timelines have.
+const WIKI: &str = "wiki/pages";
+/// The errors of a database that has answered. They name no server.
+const QUERY_ERRORS: [&str; 4] = [
+    r#"psycopg2.errors.UndefinedColumn: column "discount" does not exist"#,
+    r#"psycopg2.errors.UniqueViolation: duplicate key value violates unique constraint "pages_pkey""#,
+    "org.postgresql.util.PSQLException: ERROR: deadlock detected",
+    "FATAL Error 1045 (28000): Access denied for user 'wiki' (using password: YES)",
+];
 const POSTGRES: &str = "postgres.data.svc.cluster.local:8080";
 const HOST: &str = "db.example.com";
 const DEEDS: [&str; 9] = [
@@ -25,7 +34,7 @@ const DEEDS: [&str; 9] = [
 /// The longest back-off of a pod, and the longest time for which an alert outlasts its outage.
 const ENDING_SECONDS: i64 = 40 * 60;
 
-/// Steps that are dropped together, each with its second.
+/// Steps that are dropped together, each with its second. Those of second 0 make the cluster.
 type Part = Vec<(i64, Value)>;
 
 /// Each seed turns on only some kinds of steps, so that rare pairs meet.
@@ -115,7 +124,9 @@ fn yaml(parts: &[Part]) -> String {
     let mut text = fs::read_to_string(CLUSTER).unwrap();
     let mut last = 0;
     for (second, steps) in steps {
-        writeln!(text, "at {second}s:").unwrap();
+        if second > 0 {
+            writeln!(text, "at {second}s:").unwrap();
+        }
         for step in steps {
             writeln!(text, "  - {step}").unwrap();
             let length = step["for"]
@@ -171,7 +182,7 @@ impl Story {
 
     fn add_fault(&mut self) {
         let (start, length) = (self.random.i64(5..100), self.pick(&[40, 100, 250, 250, 400]));
-        let (workload, kind) = (self.pick(&WORKLOADS), self.random.u8(..12));
+        let (workload, kind) = (self.pick(&WORKLOADS), self.random.u8(..15));
         let own_error = format!("panic: {} has no plan", workload.replace('/', " "));
         match kind {
             // A relapse, before or after the end of the incident.
@@ -186,6 +197,9 @@ impl Story {
             }
             2 | 9 => self.add_worsening(workload, &own_error, start, length),
             10 => self.add_database_behind_bug(start),
+            12 => self.add_returning_team(start),
+            13 => self.add_crash_beside_database(start),
+            14 => self.add_other_error(workload, &own_error, start),
             // Too short a recovery for a new outage.
             11 => {
                 for flap in 0..self.random.i64(2..4) {
@@ -246,6 +260,59 @@ impl Story {
         self.parts.push(vec![(start + 25, answer)]);
         self.crash(client, &refusal(POSTGRES), refused_at..end);
         self.crash("data/postgres", "panic: the disk is read-only", crashed_at..end);
+    }
+
+    /// `bank` answers its page, recovers, and fails again, while one or two other teams go on failing.
+    fn add_returning_team(&mut self, start: i64) {
+        let again = start + 80 + self.pick(&[150, 300, 480, 600]);
+        let end = again + 520;
+        self.crash("data/postgres", "panic: the disk is read-only", start..end);
+        self.crash("shop/cart", &refusal(POSTGRES), start..end);
+        if self.random.bool() {
+            self.add_wiki();
+            self.crash(WIKI, &refusal(POSTGRES), start..end);
+        }
+        self.crash("bank/ledger", &refusal(POSTGRES), start..start + 80);
+        let answer = match self.random.u8(..3) {
+            0 => json!({"person": "data/postgres", "does": "acknowledge"}),
+            1 => json!({"person": "data/postgres", "does": "acknowledge", "rights": "bank"}),
+            _ => json!({"in-pager": "bank/ledger", "does": "acknowledge", "channel": "bank"}),
+        };
+        self.parts.push(vec![(start + 50, answer)]);
+        self.crash("bank/ledger", &refusal(POSTGRES), again..end);
+    }
+
+    /// During the acknowledged outage of a database, a workload crashes whose own database answers.
+    fn add_crash_beside_database(&mut self, start: i64) {
+        let (crashed_at, error) = (start + self.pick(&[45, 90, 200]), self.pick(&QUERY_ERRORS));
+        let end = crashed_at + 250;
+        self.crash("data/postgres", "panic: the disk is read-only", start..end);
+        self.crash_clients(POSTGRES, start..end);
+        let answer = json!({"person": "data/postgres", "does": "acknowledge"});
+        self.parts.push(vec![(start + 35, answer)]);
+        self.add_wiki();
+        self.crash(WIKI, error, crashed_at..end);
+    }
+
+    /// Somebody answers the page of a crash. The workload then crashes with another error.
+    fn add_other_error(&mut self, workload: &'static str, error: &str, start: i64) {
+        let changed_at = start + self.pick(&[60, 120, 200]);
+        self.crash(workload, error, start..changed_at);
+        let does = self.pick(&["acknowledge", "acknowledge", "resolve"]);
+        let answer = if self.random.bool() {
+            self.person(workload, does)
+        } else {
+            json!({"in-pager": workload, "does": does, "channel": self.pick_pager()})
+        };
+        self.parts.push(vec![(start + 30, answer)]);
+        self.crash(workload, "FATAL the font table is truncated", changed_at..changed_at + 450);
+    }
+
+    fn add_wiki(&mut self) {
+        let part = vec![(0, json!({"deployment": WIKI, "replicas": 2}))];
+        if !self.parts.contains(&part) {
+            self.parts.push(part);
+        }
     }
 
     /// Adds a deploy with two changes, so that it has two fixes, and the people who decide on them.

@@ -3,7 +3,8 @@
 invariants: [pager, severe, bank, genie, late, lead]
 start:
   - node: node-1
-  - {deployment: "shop/cart, bank/ledger, data/postgres", replicas: 2}
+  - {deployment: "shop/cart, bank/ledger", replicas: 2}
+  - {deployment: data/postgres, replicas: 2, image: "postgres:16"}
   - apply:
       apiVersion: platform.chatcli.io/v1alpha1
       kind: NotificationPolicy

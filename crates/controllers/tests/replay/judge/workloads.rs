@@ -9,6 +9,8 @@ const MIN_OUTAGE_GAP: i64 = 110;
 pub(super) const MAX_OUTAGE_GAP: i64 = 150;
 /// A pod that has crashed often counts as healthy only after this time.
 pub(super) const STABLE_TIME: i64 = 180;
+/// Errors that first show within this time can be those of one fault.
+const SAME_FAULT_TIME: i64 = 60;
 
 /// An object, and the servers that its errors name. Objects that share one have the same fault.
 pub(super) type Faults = BTreeSet<String>;
@@ -25,6 +27,12 @@ pub(super) struct Workload {
     pub returned_at: Option<i64>,
     /// The total time for which an open incident has shown the workload or its fault.
     pub shown_seconds: i64,
+    /// The first appearance of the error of all pods, if that is a later fault of this outage.
+    pub other_fault_at: Option<i64>,
+    /// The start of the present outage.
+    began_at: i64,
+    /// The errors of this outage, each with its first appearance.
+    errors: BTreeMap<String, i64>,
     servers: Faults,
     /// The faults that were injected in this outage.
     injected: BTreeSet<String>,
@@ -87,6 +95,19 @@ impl Workloads {
         named.flat_map(|object| self.faults(&object)).collect()
     }
 
+    /// Returns whether the errors of any workload name an object.
+    pub(super) fn has_clients(&self, object: &str) -> bool {
+        self.iter().any(|(_, it)| it.servers.contains(object))
+    }
+
+    /// Returns since when a namespace has been failing, if all of it has recovered before.
+    pub(super) fn returned_at(&self, team: &str, now: i64) -> Option<i64> {
+        let own = self.iter().filter(|(name, _)| namespace(name) == team);
+        let failing = own.map(|(_, it)| it).filter(|it| it.is_in_outage(now));
+        let first = failing.min_by_key(|it| it.began_at)?;
+        first.has_earlier_outage.then_some(first.began_at)
+    }
+
     pub(super) fn related<'a>(&'a self, faults: &'a Faults) -> impl Iterator<Item = (&'a String, &'a Workload)> {
         self.iter()
             .filter(|(name, it)| faults.contains(*name) || !it.servers.is_disjoint(faults))
@@ -125,6 +146,7 @@ impl Workload {
         let Some(damage) = damage else { return false };
         self.fail(now);
         self.unsettled_at = now;
+        self.observe_errors(&pods.errors, now);
         if self.worst >= Some(damage) {
             return false;
         }
@@ -152,9 +174,25 @@ impl Workload {
         self.has_crashed && self.servers.is_empty()
     }
 
+    /// An error that names a server can be of an outage that is known already, so it is no other fault.
+    fn observe_errors(&mut self, errors: &[String], now: i64) {
+        for error in errors {
+            self.errors.entry(error.clone()).or_insert(now);
+        }
+        self.other_fault_at = None;
+        if let Some(error) = errors.first()
+            && errors.iter().all(|other| other == error)
+            && server(error).is_none()
+            && self.errors.values().any(|at| self.errors[error] - at >= SAME_FAULT_TIME)
+        {
+            self.other_fault_at = Some(self.errors[error]);
+        }
+    }
+
     fn fail(&mut self, now: i64) {
         if !self.is_in_outage(now) {
             (self.servers, self.has_crashed) = (Faults::new(), false);
+            (self.errors, self.began_at) = (BTreeMap::new(), now);
         }
         if self.failed_at.replace(now).is_some_and(|at| now - at >= MIN_OUTAGE_GAP) {
             (self.injected, self.worst, self.has_earlier_outage) = (BTreeSet::new(), None, true);
