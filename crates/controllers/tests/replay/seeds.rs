@@ -305,7 +305,11 @@ impl Story {
             json!({"in-pager": workload, "does": does, "channel": self.pick_pager()})
         };
         self.parts.push(vec![(start + 30, answer)]);
-        self.crash(workload, "FATAL the font table is truncated", changed_at..changed_at + 450);
+        self.crash(
+            workload,
+            "FATAL the font table is truncated",
+            changed_at..changed_at + 450,
+        );
     }
 
     fn add_wiki(&mut self) {

@@ -21,6 +21,7 @@ mod matching;
 pub mod recovery;
 mod skipped;
 mod table;
+mod teams;
 mod watch;
 pub mod write_outage;
 mod writes;

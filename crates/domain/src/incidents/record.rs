@@ -20,4 +20,5 @@ pub(crate) mod share_name;
 pub mod state;
 pub mod status;
 pub(crate) mod team_history;
+pub(crate) mod team_outages;
 pub mod team_responses;

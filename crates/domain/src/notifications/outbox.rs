@@ -318,7 +318,6 @@ fn end_former_spread(record: &mut DeliveryRecord, issue: &Issue) {
     record.seen.renewed_at = renewed_at;
     record.notices.clear();
     record.has_told_acknowledgement = false;
-    record.notice_levels.clear();
     if record.seen.phase == Phase::Open && is_open(issue) {
         record.seen.phase = Phase::Closed;
     }

@@ -183,7 +183,10 @@ impl Workload {
         if let Some(error) = errors.first()
             && errors.iter().all(|other| other == error)
             && server(error).is_none()
-            && self.errors.values().any(|at| self.errors[error] - at >= SAME_FAULT_TIME)
+            && self
+                .errors
+                .values()
+                .any(|at| self.errors[error] - at >= SAME_FAULT_TIME)
         {
             self.other_fault_at = Some(self.errors[error]);
         }

@@ -3,6 +3,7 @@
 use super::{
     IncidentWrite, OldProblems, RECOVERY_TIME, closing,
     matching::{Incidents, is_unverifiable},
+    teams,
 };
 use crate::{
     access::{audit::AuditAction, tenancy},
@@ -21,6 +22,7 @@ use crate::{
             owners::{self, Owners},
             responses,
             status::{is_open, opened_at},
+            team_outages::Team,
         },
     },
     storage::{
@@ -49,8 +51,8 @@ pub(super) struct Roots<'a> {
     causes: BTreeMap<String, (&'a Finding, Option<&'a Issue>)>,
     /// By the [`id`] of each object whose outage lasts: whether it still affects others.
     lasting: BTreeMap<String, bool>,
-    /// The [`id`] of each object with an open incident.
-    open: BTreeSet<String>,
+    /// The open incidents, by the [`id`] of their object.
+    open: BTreeMap<String, &'a Issue>,
     own_namespace: &'a str,
 }
 
@@ -71,7 +73,7 @@ impl<'a> Roots<'a> {
             open: latest
                 .values()
                 .filter(|it| is_open(it))
-                .map(|it| id(&origin::problem(it)))
+                .map(|it| (id(&origin::problem(it)), *it))
                 .collect(),
             own_namespace,
         };
@@ -208,7 +210,7 @@ impl<'a> Roots<'a> {
             return stored;
         }
         // The alert stands for its root until that has merged, too. The root would otherwise page.
-        let is_merging = |it: &Merge| self.open.contains(&it.root) && self.causes.contains_key(&it.root);
+        let is_merging = |it: &Merge| self.open.contains_key(&it.root) && self.causes.contains_key(&it.root);
         if !is_watched && stored.as_ref().is_some_and(is_merging) {
             return stored;
         }
@@ -227,11 +229,31 @@ impl<'a> Roots<'a> {
         if !self.lasting.contains_key(&merge.root) && health() != Health::Failing {
             merge.ended_at.get_or_insert(self.now());
         }
+        // The root stays broken for others, and must not hold the alert of a team that has recovered.
+        let team = Team::Namespace(&issue.spec.resource.namespace);
+        if merge.has_recovered
+            && let Some(spread) = self.open.get(&merge.root).and_then(|root| Impact::of(root).spread)
+            && let ended_at = spread.outage_of(team).ended_at
+            && !self.is_recent(ended_at)
+        {
+            merge.ended_at = merge.ended_at.or(ended_at);
+        }
         merge.has_recovered = merge.is_foreign && merge.ended_at.is_none() && health() == Health::Serving;
         Some(merge)
     }
 
     fn spread(&self, issue: &Issue, stored: Option<Spread>, finding: Option<&Finding>) -> Option<Spread> {
+        let mut next = self.common_spread(issue, stored.clone(), finding)?;
+        // The end of the spread is also that of each team that has not recovered before.
+        if next.ended_at.is_none() {
+            let former = stored.filter(|it| it.root == next.root).unwrap_or_default();
+            next.outages = teams::outages((&former, &next), finding, &self.owners, self.observation, self.now());
+        }
+        Some(next)
+    }
+
+    /// Returns the next spread, apart from the outages of single teams.
+    fn common_spread(&self, issue: &Issue, stored: Option<Spread>, finding: Option<&Finding>) -> Option<Spread> {
         let Some(finding) = finding.filter(|finding| !finding.affected.is_empty()) else {
             let mut spread = stored?;
             if spread.ended_at.is_none() {
@@ -296,6 +318,7 @@ impl<'a> Roots<'a> {
             is_of_tenant: issue.namespace() != self.own_namespace,
             namespaces,
             owners,
+            outages: BTreeMap::new(),
             ended_at: None,
             narrow_since: (!is_wide).then_some(narrow_since),
             renewed_at,

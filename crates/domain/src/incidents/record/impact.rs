@@ -5,6 +5,7 @@ use super::{
     ending::{self, Ending},
     responses::ResponseRecord,
     status,
+    team_outages::{Team, TeamOutage},
 };
 use crate::{
     formats::duration::later,
@@ -21,9 +22,12 @@ use std::{
 };
 
 /// Has no fixed share of its Issue, because it is written before the other records can grow.
-pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + 11_000);
+pub(crate) const RECORD: RecordKind<Impact> =
+    RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + MAX_OUTAGES_BYTES + 11_000);
 /// The rest of the record is for the responses of people, and for their closing.
 pub(crate) const MAX_SPREAD_BYTES: usize = 6_000;
+/// Enough for an outage of its own for each team that fits into a spread.
+const MAX_OUTAGES_BYTES: usize = 10 * MAX_SPREAD_BYTES;
 
 /// The healthy time after which an alert ends. Each relapse adds the same time.
 pub(crate) const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
@@ -74,6 +78,9 @@ pub(crate) struct Spread {
     /// The first affected object of each owner.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub owners: BTreeMap<String, ResourceRef>,
+    /// By the key of a team, its outage if that differs from the common one.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub outages: BTreeMap<String, TeamOutage>,
     pub ended_at: Option<Timestamp>,
     /// The time since which at most one other namespace is affected.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -109,7 +116,38 @@ pub(crate) struct Merge {
 impl Spread {
     /// Returns the last time at which the problem has become another outage for others, if any.
     pub(crate) fn opened_at(&self) -> Timestamp {
-        self.renewed_at.max(self.returned_at).unwrap_or_default()
+        self.common_outage().opened_at.unwrap_or_default()
+    }
+
+    /// Returns all teams that the problem has reached, also those that have recovered.
+    pub(crate) fn teams(&self) -> impl Iterator<Item = Team<'_>> {
+        let namespaces = self.namespaces.keys().map(|name| Team::Namespace(name));
+        namespaces.chain(self.owners.keys().map(|name| Team::Owner(name)))
+    }
+
+    /// Returns the outage of the teams that have neither recovered nor returned by themselves.
+    pub(crate) fn common_outage(&self) -> TeamOutage {
+        TeamOutage {
+            opened_at: self.renewed_at.max(self.returned_at),
+            is_relapse: self.returned_at > self.renewed_at,
+            ended_at: self.ended_at,
+        }
+    }
+
+    pub(crate) fn outage_of(&self, team: Team<'_>) -> TeamOutage {
+        let Some(own) = self.outages.get(&team.key()) else {
+            return self.common_outage();
+        };
+        TeamOutage {
+            ended_at: own.ended_at.or(self.ended_at),
+            ..*own
+        }
+    }
+
+    /// Returns the start of the latest outage of a namespace, or zero for its first.
+    pub(crate) fn opened_at_in(&self, namespace: &str) -> Timestamp {
+        let outage = self.outage_of(Team::Namespace(namespace));
+        outage.opened_at.unwrap_or_default()
     }
 }
 

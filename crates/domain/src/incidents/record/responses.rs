@@ -512,7 +512,8 @@ pub(crate) fn former_members<'a>(root: &Issue, issues: impl Iterator<Item = &'a 
 /// `ledger` recovers while its database stays broken, and fails again an hour later. Its first
 /// incident has ended long before, so the response to that does not count for the new notice.
 pub(crate) fn is_of_present_spread(root: &Issue, member: &Issue) -> bool {
-    let start = Impact::of(root).spread.unwrap_or_default().opened_at();
+    let spread = Impact::of(root).spread.unwrap_or_default();
+    let start = spread.opened_at_in(&member.spec.resource.namespace);
     let acknowledged_at = annotations::acknowledgement(member).and_then(|act| act.at);
     has_lasted_until(member, start) || acknowledged_at >= Some(start)
 }

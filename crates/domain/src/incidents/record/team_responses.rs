@@ -29,6 +29,7 @@ struct Entry {
     /// None for somebody who has acknowledged the cause too, whom the team may not know.
     by: Option<String>,
     at: Timestamp,
+    /// The latest start among the outages of the namespaces.
     opened_at: Timestamp,
     severity: Severity,
 }
@@ -41,11 +42,13 @@ impl TeamAcknowledgements {
     /// Acknowledges the affected namespaces within `operated`.
     pub(super) fn add(&mut self, spread: &Spread, operated: &Scope, by: Option<&str>, now: Timestamp) {
         self.remove(spread, operated);
+        let namespaces = affected(spread, operated);
+        let opened_at = namespaces.iter().map(|namespace| spread.opened_at_in(namespace)).max();
         self.0.push(Entry {
-            namespaces: affected(spread, operated),
+            namespaces,
             by: by.map(str::to_owned),
             at: whole_second(now),
-            opened_at: spread.opened_at(),
+            opened_at: opened_at.unwrap_or_default(),
             severity: spread.severity.clone(),
         });
         self.0.retain(|entry| !entry.namespaces.is_empty());
@@ -58,16 +61,26 @@ impl TeamAcknowledgements {
     /// Removes the namespaces within `operated`, and the entries that no longer count.
     pub(super) fn remove(&mut self, spread: &Spread, operated: &Scope) {
         self.0.retain_mut(|entry| {
-            entry.namespaces.retain(|namespace| !operated.contains(namespace));
-            !entry.namespaces.is_empty() && entry.is_current(spread)
+            let kept = entry.current(spread).filter(|namespace| !operated.contains(namespace));
+            entry.namespaces = kept.cloned().collect();
+            !entry.namespaces.is_empty()
         });
     }
 }
 
 impl Entry {
-    fn is_current(&self, spread: &Spread) -> bool {
+    /// Returns the namespaces for whose present outage the entry counts.
+    fn current<'a>(&'a self, spread: &'a Spread) -> impl Iterator<Item = &'a String> {
+        self.namespaces
+            .iter()
+            .filter(|namespace| self.covers(namespace, spread))
+    }
+
+    fn covers(&self, namespace: &String, spread: &Spread) -> bool {
         // Severities are ordered from critical to low.
-        self.opened_at == spread.opened_at() && self.severity <= spread.severity
+        self.namespaces.contains(namespace)
+            && self.opened_at >= spread.opened_at_in(namespace)
+            && self.severity <= spread.severity
     }
 }
 
@@ -91,8 +104,8 @@ pub fn acknowledgement(root: &Issue, namespace: &str) -> Option<Act> {
 pub fn of_all(root: &Issue, namespaces: &[String]) -> Option<Act> {
     let impact = Impact::of(root);
     let spread = impact.spread.as_ref()?;
-    let entries = impact.responses.teams.0.iter().filter(|entry| entry.is_current(spread));
-    let find = |namespace| entries.clone().find(|entry| entry.namespaces.contains(namespace));
+    let entries = impact.responses.teams.0.iter();
+    let find = |namespace| entries.clone().find(|entry| entry.covers(namespace, spread));
     let found: Option<Vec<_>> = namespaces.iter().map(find).collect();
     let oldest = found?.into_iter().min_by_key(|entry| entry.at)?;
     Some(Act {
@@ -109,7 +122,9 @@ pub fn differ(former: &Issue, current: &Issue) -> bool {
 /// Returns whether any affected namespace within a scope is acknowledged.
 pub fn has_any(root: &Issue, scope: &Scope) -> bool {
     let impact = Impact::of(root);
-    let is_current = |entry: &&Entry| impact.spread.as_ref().is_some_and(|spread| entry.is_current(spread));
-    let mut entries = impact.responses.teams.0.iter().filter(is_current);
-    entries.any(|entry| entry.namespaces.iter().any(|namespace| scope.contains(namespace)))
+    let Some(spread) = &impact.spread else {
+        return false;
+    };
+    let mut acknowledged = impact.responses.teams.0.iter().flat_map(|entry| entry.current(spread));
+    acknowledged.any(|namespace| scope.contains(namespace))
 }

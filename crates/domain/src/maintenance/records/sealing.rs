@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The members of `spread` that name namespaces, workloads and owners.
-const NAMES: [&str; 2] = ["namespaces", "owners"];
+const NAMES: [&str; 3] = ["namespaces", "owners", "outages"];
 /// The maps of the deliveries that are about affected teams, or the alerts of other incidents.
 const FOREIGN_MAPS: [&str; 5] = ["notices", "noticeLevels", "pagers", "groups", "scopes"];
 /// The maps of the deliveries in which any channel can be a key.

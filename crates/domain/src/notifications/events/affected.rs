@@ -1,7 +1,10 @@
 //! The objects of other teams that a root affects, as the notice to one channel sees them.
 
 use crate::{
-    incidents::record::impact::{Impact, Spread},
+    incidents::record::{
+        impact::{Impact, Spread},
+        team_outages::{Team, TeamOutage},
+    },
     notifications::{
         record::alert::AlertKey,
         routing::{
@@ -18,7 +21,46 @@ use opsdeck_resources::{Issue, ResourceRef};
 
 /// Returns the objects that a notice names.
 pub(crate) fn objects(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
-    let objects = selected(spread, route);
+    without_recovered(reached(spread, route), spread, route)
+}
+
+/// Returns the outage of a channel: the latest of its teams, which lasts until all have recovered.
+pub(crate) fn outage(spread: &Spread, route: &Route) -> TeamOutage {
+    if spread.outages.is_empty() {
+        return spread.common_outage();
+    }
+    let objects = reached(spread, route);
+    let all: Vec<_> = objects.iter().map(|it| outage_of(spread, it, route)).collect();
+    let Some(latest) = all.iter().max_by_key(|it| it.opened_at) else {
+        return spread.common_outage();
+    };
+    let ends: Option<Vec<_>> = all.iter().map(|it| it.ended_at).collect();
+    TeamOutage {
+        ended_at: ends.into_iter().flatten().max(),
+        ..*latest
+    }
+}
+
+fn outage_of(spread: &Spread, object: &ResourceRef, route: &Route) -> TeamOutage {
+    let team = match owner(spread, object) {
+        Some(owner) if !route.owners.is_empty() => Team::Owner(owner),
+        _ => Team::Namespace(&object.namespace),
+    };
+    spread.outage_of(team)
+}
+
+/// Keeps all objects if all have recovered, because the end of a notice names them.
+fn without_recovered(mut objects: Vec<ResourceRef>, spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    let fails = |object: &ResourceRef| outage_of(spread, object, route).ended_at.is_none();
+    if !spread.outages.is_empty() && objects.iter().any(fails) {
+        objects.retain(fails);
+    }
+    objects
+}
+
+/// Returns all objects of a channel that the problem has reached.
+fn reached(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    let objects = matching(spread, route);
     // A level of an escalation names its channels, whatever their rules are.
     if objects.is_empty() {
         return in_scope(spread, &route.scope());
@@ -40,6 +82,10 @@ pub(crate) fn in_scope(spread: &Spread, scope: &Scope) -> Vec<ResourceRef> {
 
 /// Returns the affected objects whose own incidents the channel would get.
 pub(crate) fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    without_recovered(matching(spread, route), spread, route)
+}
+
+fn matching(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
     let mut objects = in_scope(spread, &route.scope());
     if !route.owners.is_empty() {
         objects = spread.owners.values().cloned().collect();

@@ -12,6 +12,7 @@ use crate::{
             drilled,
             impact::{self, Impact, Spread},
             responses::Concern,
+            team_outages::Team,
             team_responses,
         },
     },
@@ -75,6 +76,10 @@ pub(super) fn advance(
     };
     let (mut next_times, mut told, mut calls) = (Vec::new(), BTreeSet::new(), BTreeMap::<_, Call>::new());
     for namespace in spread.namespaces.keys().filter(|_| !policies.is_empty()) {
+        let outage = spread.outage_of(Team::Namespace(namespace));
+        if outage.ended_at.is_some() {
+            continue;
+        }
         // An answer in the shared pager acknowledges the root, but must not end a team's escalation.
         let mut own = incident.members().filter(|it| it.spec.resource.namespace == *namespace);
         let is_acknowledged = |joined: &Issue| {
@@ -100,6 +105,7 @@ pub(super) fn advance(
         };
         let (key, levels) = (message_id(namespace), &policy.spec.levels);
         let (stored, since) = (record.notice_levels.get(&key).copied(), whole_second(now));
+        let stored = stored.filter(|level| Some(level.since) >= outage.opened_at);
         let reached = match stored {
             None => NoticeLevel { level: 0, since },
             Some(stored) if ends_at(stored, levels).is_some_and(|at| at <= now) => NoticeLevel {

@@ -16,7 +16,7 @@ use crate::{
     notifications::{
         events::{
             Incident,
-            affected::{key, problem, selected, wants_end},
+            affected::{key, outage, problem, selected, wants_end},
         },
         pacing::is_read_by_people,
         pagers::{Holders, is_paged},
@@ -53,7 +53,7 @@ pub(super) fn advance(
     for route in routes {
         let is_told = record.notices.contains_key(&route.id);
         let wait = if pages(route) { HEALTHY_TIME } else { RECOVERY_TIME };
-        match spread.ended_at.map(|at| later(at, wait)) {
+        match outage(&spread, route).ended_at.map(|at| later(at, wait)) {
             Some(at) if is_told && now < at => next_times.push(at),
             Some(_) if is_told => end(record, issue, route, now),
             None if !is_told && !record.seen.is_silenced => {
@@ -101,10 +101,8 @@ fn tell_acknowledgement(record: &mut DeliveryRecord, issue: &Issue, routes: &[Ro
 /// pager continues the alert of such an incident with the notice.
 pub(super) fn knows_outage(record: &DeliveryRecord, incident: &Incident<'_>, route: &Route, holders: &Holders) -> bool {
     let has_merged = || {
-        incident
-            .merged
-            .iter()
-            .any(|it| !impact::is_old(it) && holders.has_told(it, &route.id))
+        let mut told = incident.merged.iter().filter(|it| holders.has_told(it, &route.id));
+        told.any(|it| !impact::is_old(it) && responses::is_of_present_spread(incident.issue, it))
     };
     record.follows(&route.id) || (!is_paged(record, route) && has_merged())
 }

@@ -46,7 +46,12 @@ pub(super) fn find(heir: &Heir<'_>, holders: &Holders, now: Timestamp) -> Option
         alert.state = AlertState::Open { repeat_at: None };
         alert
     } else {
-        let mut alert = newest(&responses::beginnings(incident.issue, &incident.joined))?;
+        let mut beginnings = responses::beginnings(incident.issue, &incident.joined);
+        // Somebody can have acknowledged the alert of the team's earlier outage in the pager.
+        if heir.is_notice {
+            beginnings.retain(|member| responses::is_of_present_spread(incident.issue, member));
+        }
+        let mut alert = newest(&beginnings)?;
         // The repetition names the cause.
         if let AlertState::Open { repeat_at } = &mut alert.state {
             *repeat_at = Some(now);

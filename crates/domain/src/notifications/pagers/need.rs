@@ -121,7 +121,8 @@ impl Situation {
             }
             let is_replaced = gets_root || DeliveryRecord::of(root).pagers.contains_key(&route.id);
             // A pager that learns nothing of the root still needs this incident.
-            (is_replaced || incident.silences.until(issue, now).is_some()).then_some(Reason::Closed)
+            let has_recovered = impact.merge.as_ref().is_some_and(|merge| merge.has_recovered);
+            (is_replaced || has_recovered || incident.silences.until(issue, now).is_some()).then_some(Reason::Closed)
         } else {
             Some(Reason::Closed)
         };
@@ -144,14 +145,19 @@ impl Situation {
     /// root has no say.
     fn of_notice(incident: &Incident<'_>, record: &DeliveryRecord, route: &Route, now: Timestamp) -> Self {
         let spread: Spread = Impact::of(incident.issue).spread.unwrap_or_default();
-        let objects = affected::objects(&spread, route);
+        let (objects, outage) = (affected::objects(&spread, route), affected::outage(&spread, route));
         let effects: Vec<_> = objects
             .iter()
             .map(|it| incident.silences.on_problem(it, None, now))
             .collect();
         let is_silenced = effects.iter().all(|effect| effect.silenced.is_some());
         let namespaces: Vec<_> = objects.iter().map(|object| object.namespace.clone()).collect();
-        let team_at = team_responses::of_all(incident.issue, &namespaces).and_then(|act| act.at);
+        let mut team_at = team_responses::of_all(incident.issue, &namespaces).and_then(|act| act.at);
+        // People acknowledge namespaces. An owner can recover and fail again while others in its
+        // namespace go on failing.
+        if !route.owners.is_empty() && team_at < outage.opened_at {
+            team_at = None;
+        }
         let concern = |issue| Concern {
             issue,
             joined: &[],
@@ -161,10 +167,10 @@ impl Situation {
         };
         let is_of_team = |it: &&Issue| objects.iter().any(|own| own.namespace == it.spec.resource.namespace);
         let concerns = || incident.members().filter(is_of_team).map(concern);
-        let recovery = spread.ended_at.map(|_| Reason::Recovering);
+        let recovery = outage.ended_at.map(|_| Reason::Recovering);
         Self {
             outage: Outage {
-                opened_at: spread.opened_at(),
+                opened_at: outage.opened_at.unwrap_or_default(),
                 severity: spread.severity.clone(),
             },
             ends_at: (!record.notices.contains_key(&route.id)).then_some(Timestamp::MIN),
@@ -174,7 +180,7 @@ impl Situation {
                 .max(team_at),
             wait: recovery.or(is_silenced.then_some(Reason::Silenced)),
             snoozed_until: concerns().filter_map(|concern| concern.snoozed_until(now)).max(),
-            returned_at: spread.returned_at.filter(|at| Some(*at) > spread.renewed_at),
+            returned_at: if outage.is_relapse { outage.opened_at } else { None },
             silence_changes_at: effects.iter().filter_map(|effect| effect.changes_at).min(),
         }
     }
