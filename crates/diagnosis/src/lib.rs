@@ -104,6 +104,7 @@ pub use crate::{
         lines::{Level as LogLevel, MAX_LINE_BYTES, split_time},
         messages::matching_message_ids,
         occurrence::Occurrence,
+        origin::ErrorOrigin,
         prohibitions::is_meant_to_stay,
         records::{Record as LogRecord, records as log_records},
         sampled::{has_same_pattern, is_same_error},

@@ -18,6 +18,7 @@ mod matcher;
 pub(crate) mod messages;
 mod names;
 pub(crate) mod occurrence;
+pub(crate) mod origin;
 pub(crate) mod pattern;
 mod pattern_file;
 pub(crate) mod programs;

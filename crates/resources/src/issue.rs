@@ -50,6 +50,8 @@ pub mod annotation {
     pub const OWN_CAUSE: &str = "opsdeck.io/own-cause";
     /// The name of the last incident that had its error or its suspect.
     pub const SAME_FAULT: &str = "opsdeck.io/same-fault";
+    /// The name of the incident whose fault this one has replaced, without a recovery in between.
+    pub const REPLACES: &str = "opsdeck.io/replaces";
     /// The signal that must show its recovery.
     pub const MEASURE: &str = "opsdeck.io/measure";
     /// For a crash: `true` if a rule has explained it, or else `false`.

@@ -20,6 +20,7 @@ pub mod manifest;
 mod matching;
 pub mod recovery;
 mod skipped;
+mod succession;
 mod table;
 mod teams;
 mod watch;
@@ -36,8 +37,9 @@ use self::{
     insights::update_reports,
     matching::{Match, Matches},
     recovery::Health,
-    table::Transition,
+    table::{Seen, Transition},
     watch::Watch,
+    writes::Previous,
 };
 use crate::{
     access::{audit::AuditAction, tenancy},
@@ -58,7 +60,7 @@ use opsdeck_diagnosis::{Finding, IGNORE_ANNOTATION};
 use opsdeck_resources::{Address, Change, Issue, Typed as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    mem,
+    mem, ptr,
     sync::Arc,
 };
 
@@ -119,14 +121,17 @@ impl IncidentTracker {
     pub fn next_writes(&mut self, observation: Observation<'_>, stored: &StoredIncidents<'_>) -> Vec<IncidentWrite> {
         let mut believed = stored.issues.clone();
         believed.retain(|issue| tenancy::is_believed(issue, stored.own_namespace));
+        let replaced = succession::replaced(&believed);
+        believed.retain(|issue| replaced.iter().all(|(earlier, _)| !ptr::eq(*earlier, *issue)));
         let matches = Matches::new(&believed, self.adopts, observation, stored);
         let findings: Vec<_> = matches.found.iter().map(|matched| matched.finding).collect();
         let roots = Roots::new(&findings, &matches.latest, observation, stored.own_namespace);
         let earlier = mem::take(&mut self.watched);
         self.skipped = matches.skipped;
-        let mut writes = Vec::new();
+        let end = |(earlier, next)| succession::end(earlier, next, observation.time);
+        let mut writes: Vec<_> = replaced.into_iter().map(end).collect();
         for matched in &matches.found {
-            writes.extend(self.follow_finding(matched, &roots, observation, stored));
+            writes.extend(self.follow_finding(matched, &earlier, &roots, observation, stored));
             writes.extend(end_duplicates(matched, observation.time));
         }
         let reports = update_reports(&matches.absent, stored, observation);
@@ -154,6 +159,7 @@ impl IncidentTracker {
     fn follow_finding(
         &mut self,
         matched: &Match<'_>,
+        earlier: &BTreeMap<Address, Watch>,
         roots: &Roots<'_>,
         observation: Observation<'_>,
         stored: &StoredIncidents<'_>,
@@ -163,9 +169,16 @@ impl IncidentTracker {
             let owner = roots.owners.of_finding(finding);
             IncidentWrite::Update(writes::open(finding, previous, owner, stored, observation.cluster))
         };
-        let Some((issue, seen)) = matched.incident else {
-            return Some(open(None));
+        let Some((issue, mut seen)) = matched.incident else {
+            return Some(open(Previous::None));
         };
+        // A recording has one diagnosis, so nothing in it can last.
+        if self.is_live {
+            let watch = earlier.get(&issue.address()).copied().unwrap_or_default();
+            let (wait, watch) = succession::follow(issue, finding, watch, stored, now);
+            seen = wait.map_or(seen, Seen::NextFault);
+            self.watched.insert(issue.address(), watch);
+        }
         if matched.continues_other {
             self.skipped.push(SkippedFinding::new(finding, NoIncident::Continued));
         }
@@ -190,7 +203,8 @@ impl IncidentTracker {
                 let mark = closing::mark_outgrown(finding, issue, stored.own_namespace);
                 Some(mark.map_or_else(|| writes::reopen(issue, finding, now), IncidentWrite::Update))
             }
-            Transition::OpenAnother => Some(open(Some(issue))),
+            Transition::OpenAnother => Some(open(Previous::Ended(issue))),
+            Transition::Replace => Some(open(Previous::Replaced(issue))),
             Transition::Stay | Transition::Recover | Transition::Supersede | Transition::Unwatch => None,
         }
     }

@@ -140,7 +140,7 @@ pub(crate) fn may_have(issue: &Issue, alert: &Alert) -> bool {
         || alert.destination.as_ref() == Some(&own.namespace)
 }
 
-pub(super) fn has_running_fix(issue: &Issue) -> bool {
+pub(crate) fn has_running_fix(issue: &Issue) -> bool {
     (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Remediating)
 }
 

@@ -152,7 +152,7 @@ fn mark_superseded(log: &mut IncidentLog, found: &[FirstError]) {
 }
 
 /// A finding can quote one error by its heading, and later by its exception.
-fn has(log: &IncidentLog, error: &FirstError) -> bool {
+pub(crate) fn has(log: &IncidentLog, error: &FirstError) -> bool {
     let Some(known) = &log.error else {
         return false;
     };

@@ -1,16 +1,27 @@
-//! Tells whether a finding is the fault of an incident that has ended, or another one.
+//! Tells whether a finding is the fault of an incident, or another one.
 
 use super::insight_address;
-use crate::incidents::{
-    evidence::{observation::StoredIncidents, report},
-    record::{
-        annotations::{gone_at, same_fault_as},
-        changes,
+use crate::{
+    formats::duration::later,
+    incidents::{
+        evidence::{errors, observation::StoredIncidents, report},
+        record::{
+            annotations::{gone_at, same_fault_as},
+            changes, origin,
+            responses::failed_at,
+            status,
+        },
     },
 };
+use jiff::SignedDuration;
 use opsdeck_api::diagnosis::EvidenceOrigin;
-use opsdeck_diagnosis::{Change, Finding, is_same_error};
-use opsdeck_resources::{AIInsight, Issue, Typed as _, issue::CAUSE_LABEL};
+use opsdeck_diagnosis::{Change, ErrorOrigin, Finding, FirstError, has_same_pattern, is_same_error};
+use opsdeck_resources::{AIInsight, Issue, Typed as _, issue::CAUSE_LABEL, moment};
+
+/// The errors that appear this soon after a page belong to its fault. Logs are read a little late.
+pub(super) const ONSET_TIME: SignedDuration = SignedDuration::from_secs(20);
+/// The first errors of a fault can come this long before its failures.
+const MAX_ERROR_LEAD: SignedDuration = SignedDuration::from_mins(1);
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Fault {
@@ -29,7 +40,11 @@ struct Marks {
     suspects: Vec<Change>,
 }
 
+/// Compares a finding with an incident whose outage has ended.
 pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> Fault {
+    if deciding_error(finding).is_some_and(|error| is_new_error(issue, finding, error, stored)) {
+        return Fault::Other;
+    }
     let insight = (stored.insight_at)(&insight_address(issue));
     let (earlier, present) = (Marks::of_incident(issue, insight), Marks::of_finding(finding));
     let is_same_change = |one: &Change, other: &Change| {
@@ -52,6 +67,53 @@ pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents
     } else {
         Fault::Unknown
     }
+}
+
+/// Returns the workload's own error on which a finding rests. The evidence of a shared cause is that
+/// of any client, so such a finding has none.
+pub(super) fn deciding_error(finding: &Finding) -> Option<&FirstError> {
+    let error = finding.situation.errors.first()?;
+    let mut quotes = finding.evidence.iter().filter(|it| it.origin == EvidenceOrigin::Log);
+    let decides = error.is_previous || quotes.any(|it| has_same_pattern(&it.text, &error.message));
+    let is_own = error.workload == finding.resource && finding.foreign_objects().next().is_none();
+    (decides && is_own && !error.occurrence.error.is_empty()).then_some(error)
+}
+
+/// Returns whether the fault of an incident does not include an error. It includes those with which
+/// its outage has begun, and those on which its report rests.
+pub(super) fn is_new_error(issue: &Issue, finding: &Finding, error: &FirstError, stored: &StoredIncidents<'_>) -> bool {
+    let Some(report) = (stored.insight_at)(&insight_address(issue)).map(report::stored) else {
+        return false;
+    };
+    let outage = status::outage(issue);
+    let began_at = outage.relapsed_at().unwrap_or(outage.began_at);
+    let onset_end = later(failed_at(issue), ONSET_TIME);
+    let is_of_onset = |at| at <= onset_end && began_at.duration_since(at) <= MAX_ERROR_LEAD;
+    // The logs of a crash can be unreadable at first.
+    let was_unread =
+        report.logs().next().is_none() && !error.while_ready && origin::cause(issue) == Some(finding.cause.name());
+    if report.certainty.is_none() || was_unread || error.time.is_some_and(is_of_onset) {
+        return false;
+    }
+    let found = ErrorOrigin::of(&error.message, &error.occurrence.error);
+    let facts = report
+        .evidence
+        .iter()
+        .filter(|it| it.origin == Some(EvidenceOrigin::Log));
+    let mut quotes: Vec<_> = facts.map(|it| it.text.to_string()).collect();
+    for (log, known) in report.logs().filter_map(|log| Some((log, log.error.as_ref()?))) {
+        let same_quotes = quotes.extract_if(.., |quote| has_same_pattern(quote, &known.message));
+        let is_own = same_quotes.count() > 0 || known.time.as_deref().and_then(moment::parse) <= Some(onset_end);
+        let is_same = ErrorOrigin::of(&known.message, log.error_lines()).is_same(&found);
+        if is_own && is_same.unwrap_or_else(|| errors::has(log, error)) {
+            return false;
+        }
+    }
+    // A report has room for only a few errors with their stack traces.
+    !quotes.iter().any(|quote| {
+        let is_same = ErrorOrigin::of(quote, std::slice::from_ref(quote)).is_same(&found);
+        is_same.unwrap_or_else(|| has_same_pattern(quote, &error.message))
+    })
 }
 
 /// Compares two incidents of one object, each with its report. The suspects do not count, because

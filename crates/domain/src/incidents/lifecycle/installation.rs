@@ -3,6 +3,7 @@
 use crate::incidents::{
     evidence::observation::Observation,
     record::{
+        annotations,
         impact::{self, Impact, OldFault},
         origin, status,
     },
@@ -47,7 +48,8 @@ impl OldProblems {
         let is_discovering = now.duration_since(self.installed_at) < DISCOVERY_TIME;
         let affected = finding.affected.len();
         let Some(old) = Impact::of(issue).old else {
-            let is_old = is_discovering && issue.status.is_none() && self.objects.contains(&finding.resource);
+            let is_first = issue.status.is_none() && annotations::replaces(issue).is_none();
+            let is_old = is_discovering && is_first && self.objects.contains(&finding.resource);
             let severity = finding.severity.name().into();
             return is_old.then_some(OldFault { severity, affected });
         };

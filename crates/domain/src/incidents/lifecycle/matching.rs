@@ -5,6 +5,7 @@ use super::{
     faults::{self, Fault},
     insight_address,
     table::Seen,
+    writes::is_more_severe,
 };
 use crate::incidents::{
     alerts::stored::is_firing,
@@ -13,11 +14,21 @@ use crate::incidents::{
         observation::{Observation, StoredIncidents, problem_of_finding},
     },
     lifecycle::adoption::Foreign,
-    record::{annotations, containment::is_contained, origin, state::State, status::is_open},
+    record::{
+        annotations,
+        containment::is_contained,
+        origin,
+        state::State,
+        status::{is_open, opened_at},
+    },
 };
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cause, Finding};
 use opsdeck_resources::{Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// An alert can fire this long before the diagnosis sees the start of the same problem.
+const MAX_ALERT_LEAD: SignedDuration = SignedDuration::from_mins(2);
 
 /// Incidents by their object and cause.
 pub(super) type Incidents<'a> = BTreeMap<(ResourceRef, String), &'a Issue>;
@@ -141,9 +152,23 @@ impl<'a> Candidates<'a> {
             .find(|(_, issue)| is_open(issue));
         match open.map(|(problem, _)| problem.clone()) {
             Some(problem) => self.absent.remove(&problem),
+            None if self
+                .of_alerts
+                .get(&resource)
+                .is_some_and(|it| is_later_fault(finding, it)) =>
+            {
+                None
+            }
             None => self.of_alerts.remove(&resource).or_else(|| self.foreign.take(finding)),
         }
     }
+}
+
+/// Returns whether a problem has begun long after the incident of an alert, and would not page as
+/// a part of it. Whoever has acknowledged that alert has not seen the problem.
+fn is_later_fault(finding: &Finding, issue: &Issue) -> bool {
+    let is_late = |since: Timestamp| since.duration_since(opened_at(issue)) > MAX_ALERT_LEAD;
+    finding.since.is_some_and(is_late) && !is_more_severe(finding, issue)
 }
 
 /// Returns the problem of a lasting incident whose cause a finding lacks only for want of data. The

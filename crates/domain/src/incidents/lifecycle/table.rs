@@ -13,6 +13,8 @@ pub(super) enum Seen {
     OtherCause,
     /// The error or the suspect of a finding shows that it is not the fault that has ended.
     OtherFault,
+    /// Another fault has followed that of the incident, without a recovery in between.
+    NextFault(Wait),
     /// The problem of a closed incident has never ended, and is no worse than at the closing.
     Unchanged,
     /// The problem has a higher severity, or fails in more namespaces, than at the closing.
@@ -36,12 +38,18 @@ pub(super) enum Seen {
     Disputed,
 }
 
-/// The wait before an incident without a finding is resolved.
+/// The wait before an incident is resolved or replaced.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Wait {
     /// Also while an alert fires, and after a person has reopened the incident.
     Lasts,
     Over,
+}
+
+impl Wait {
+    pub(super) fn until(is_over: bool) -> Self {
+        if is_over { Self::Over } else { Self::Lasts }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -62,6 +70,8 @@ pub(super) enum Transition {
     Reopen,
     /// Leaves the incident closed, and opens a new one.
     OpenAnother,
+    /// Opens a new incident, which then ends this one.
+    Replace,
 }
 
 #[rustfmt::skip]
@@ -69,6 +79,10 @@ pub(super) fn transition(state: &State, seen: Seen) -> Transition {
     use State::{Closed, HealthyAwaitingPerson as Healthy, Open, Recovering};
     use Transition as T;
     match (state, seen) {
+        // The report keeps the evidence of its own fault.
+        (_, Seen::NextFault(Wait::Lasts))       => T::Stay,
+        (_, Seen::NextFault(Wait::Over))        => T::Replace,
+
         (Open, Seen::Problem)                   => T::Update,
         (Open, Seen::OtherCause)                => T::ChangeCause,
         // Removes what is left of a resolution that another client has undone.

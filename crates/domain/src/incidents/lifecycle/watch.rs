@@ -24,6 +24,10 @@ pub(super) struct Watch {
     pub gone_since: Option<Timestamp>,
     /// None while the object has another problem.
     pub serving_since: Option<Timestamp>,
+    /// None unless the finding has another fault than the incident.
+    pub next_fault_since: Option<Timestamp>,
+    /// None unless the incident has just become more severe.
+    pub raised_at: Option<Timestamp>,
 }
 
 impl Watch {
@@ -53,7 +57,7 @@ impl Watch {
             (_, Health::Serving) => {
                 let watch = self.serving(issue, observation);
                 return (
-                    Seen::Serving(wait(!is_held && watch.has_lasted(observation.time))),
+                    Seen::Serving(Wait::until(!is_held && watch.has_lasted(observation.time))),
                     watch,
                 );
             }
@@ -63,7 +67,7 @@ impl Watch {
                     Some(may_merge) if origin::is_diagnosed(issue) => may_merge,
                     _ => watch.has_lasted(observation.time),
                 };
-                return (Seen::Covered(wait(!is_held && is_due)), watch);
+                return (Seen::Covered(Wait::until(!is_held && is_due)), watch);
             }
             (_, Health::Superseded(_)) => Seen::Covered(Wait::Lasts),
         };
@@ -84,6 +88,7 @@ impl Watch {
         Self {
             gone_since: Some(gone_since.unwrap_or(now).min(now)),
             serving_since: Some(since.max(reopened_at.unwrap_or(since)).min(now)),
+            ..Self::default()
         }
     }
 
@@ -94,7 +99,7 @@ impl Watch {
         };
         Self {
             gone_since: Some(gone_since),
-            serving_since: None,
+            ..Self::default()
         }
     }
 
@@ -102,8 +107,4 @@ impl Watch {
         self.gone_since
             .is_some_and(|at| now.duration_since(at) >= RECOVERY_TIME)
     }
-}
-
-fn wait(is_over: bool) -> Wait {
-    if is_over { Wait::Over } else { Wait::Lasts }
 }

@@ -5,6 +5,7 @@ use super::{
     faults::{self, Fault},
     insights::{insight_address, update_insight},
     matching::is_unverifiable,
+    succession,
 };
 use crate::{
     access::audit::AuditAction,
@@ -34,24 +35,38 @@ use std::{collections::BTreeSet, sync::Arc};
 const MIN_CAUSE_TIME: SignedDuration = SignedDuration::from_mins(1);
 const MAX_FIRST_CAUSE_CHARS: usize = 500;
 
+/// The incident that a new one follows.
+#[derive(Clone, Copy)]
+pub(super) enum Previous<'a> {
+    None,
+    /// The last incident of the same problem.
+    Ended(&'a Issue),
+    /// The incident of an earlier fault, from which the workload has not recovered.
+    Replaced(&'a Issue),
+}
+
 /// Returns the write that opens an incident. It has the cause, because a slow API server delays
-/// the report. `previous` is the last incident of the same problem.
+/// the report.
 pub(super) fn open(
     finding: &Finding,
-    previous: Option<&Issue>,
+    previous: Previous<'_>,
     owner: Option<&str>,
     stored: &StoredIncidents<'_>,
     cluster: &Cluster,
 ) -> Change {
-    let mut change = manifest::create(finding, previous, stored, cluster);
-    let earlier = previous.filter(|issue| faults::compare(issue, finding, stored) == Fault::Same);
-    if let Verb::Create(manifest) = &mut change.verb {
-        let mut edit = Edit::new()
-            .first_cause(&shorten(&finding.detail, MAX_FIRST_CAUSE_CHARS))
-            .own_cause(finding.has_own_cause);
-        if let Some(earlier) = earlier {
-            edit = edit.same_fault_as(earlier.name());
+    let edit = Edit::new()
+        .first_cause(&shorten(&finding.detail, MAX_FIRST_CAUSE_CHARS))
+        .own_cause(finding.has_own_cause);
+    let (previous, edit) = match previous {
+        Previous::None => (None, edit),
+        Previous::Ended(issue) if faults::compare(issue, finding, stored) == Fault::Same => {
+            (Some(issue), edit.same_fault_as(issue.name()))
         }
+        Previous::Ended(issue) => (Some(issue), edit),
+        Previous::Replaced(issue) => (Some(issue), edit.replaces(issue.name())),
+    };
+    let mut change = manifest::create(finding, previous, stored, cluster);
+    if let Verb::Create(manifest) = &mut change.verb {
         edit.add_to(manifest);
         if let Some(owner) = owner {
             manifest["metadata"]["labels"][owners::ISSUE_LABEL] = owner.into();
@@ -80,7 +95,7 @@ pub(super) fn update(
                 && origin::cause(other) == origin::cause(issue)
         });
         let last_recovery = earlier.filter_map(annotations::gone_at).max();
-        let since = finding.since.filter(|since| Some(*since) >= last_recovery);
+        let since = succession::began_at(issue, finding, stored).filter(|since| Some(*since) >= last_recovery);
         return Some(conditional(
             issue,
             status::detected(issue, since.unwrap_or(now).min(now)),

@@ -227,6 +227,11 @@ pub(crate) fn same_fault_as(issue: &Issue) -> Option<&str> {
     issue.annotation(key::SAME_FAULT)
 }
 
+/// Returns the name of the incident whose fault this one has replaced.
+pub(crate) fn replaces(issue: &Issue) -> Option<&str> {
+    issue.annotation(key::REPLACES)
+}
+
 pub(crate) fn cause_changed_at(issue: &Issue) -> Option<Timestamp> {
     time(issue, key::CAUSE_CHANGED_AT)
 }
@@ -369,6 +374,10 @@ impl Edit {
 
     pub(crate) fn same_fault_as(self, name: &str) -> Self {
         self.set(key::SAME_FAULT, name)
+    }
+
+    pub(crate) fn replaces(self, name: &str) -> Self {
+        self.set(key::REPLACES, name)
     }
 
     pub(crate) fn cause_changed(self, at: Timestamp) -> Self {
