@@ -28,6 +28,8 @@ COPY --from=build /image/opsdeck /opsdeck
 # Data directory of the embedded store, used without a cluster. Mount a volume to keep the data.
 COPY --from=build --chown=65532:65532 /image/data /data
 ENV OPSDECK_DATA_DIR=/data SQLITE_TMPDIR=/data
+# A container has its own network, whose loopback interface no published port or Service reaches.
+ENV OPSDECK_ALL_INTERFACES=true
 # The health check uses the metrics listener, which `opsdeck preview` does not have by default.
 ENV OPSDECK_METRICS_LISTEN=127.0.0.1:8080
 # Without these limits, glibc keeps the freed memory of lists and diagnoses for each thread.

@@ -113,7 +113,7 @@ permissions:
   approvals: true
   # Let Opsdeck apply approved fixes: none, workloads, configmaps (workloads and ConfigMaps), or all (also nodes, Secrets, policies and commands in containers). Needs `console` and `diagnosis`.
   remediation: none
-  # Namespaces in which Opsdeck may apply fixes [default: all that it watches].
+  # Namespaces in which Opsdeck may apply fixes. `*` stands for all that it watches, except `kube-*`, its own and those of `teams` [default: `*`].
   remediationNamespaces: []
   # API groups whose custom resources Opsdeck may set back, such as postgresql.cnpg.io. Needs `remediation: all`.
   remediationGroups: []

@@ -40,10 +40,12 @@ use opsdeck_server::{
     state::Installation,
     state::SignInLink,
 };
+use opsdeck_settings::blanks;
+use opsdeck_store::source::kubernetes::operator_namespace;
 use std::{
     collections::BTreeSet,
     env, fs,
-    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -328,10 +330,19 @@ impl TryFrom<ServeArgs> for Config {
         };
         let instances = args.instances.settings(&source)?;
         let aiops_instance = args.aiops.instance(has_cluster, !instances.namespaces.is_empty())?;
-        let mut fixes = fix_config(args.remediation, has_cluster)?;
+        let mut fixes = fix_config(&args.remediation, has_cluster)?;
         let explanations = args.explanations.config()?;
         let code_fixes = (args.code_fixes).config(&mut fixes, explanations.as_ref(), has_cluster)?;
-        let default_listen = SocketAddr::from((Ipv6Addr::UNSPECIFIED, args.port.unwrap_or(DEFAULT_PORT)));
+        let mut own_namespaces = vec![operator_namespace()];
+        own_namespaces.extend(code_fixes.iter().map(|config| config.settings.namespace.clone()));
+        fixes.settings.protected = Some(args.remediation.protected(own_namespaces)?);
+        // Without TLS, everybody on the network could read the API keys in the requests.
+        let host: IpAddr = if args.all_interfaces || args.access.tls_cert.is_some() {
+            Ipv6Addr::UNSPECIFIED.into()
+        } else {
+            Ipv4Addr::LOCALHOST.into()
+        };
+        let default_listen = SocketAddr::new(host, args.port.unwrap_or(DEFAULT_PORT));
         Ok(Self {
             drills: args.drills.settings(&source)?,
             listen: args.listen.unwrap_or(default_listen),
@@ -404,13 +415,15 @@ impl TryFrom<PreviewArgs> for Config {
 fn parse_links(text: Option<&str>) -> Result<Vec<LinkTemplate>, ConfigError> {
     const EXAMPLE: &str = r#"[{"title": "Grafana", "url": "https://grafana.example.com/d/pods?var-app=${workload}"}]"#;
     let text = text.filter(|text| !text.trim().is_empty()).unwrap_or("[]");
-    serde_json::from_str(text).map_err(|error| ConfigError(format!("--links: {error}. Example: {EXAMPLE}")))
+    let parser = |text: &str| serde_json::from_str(text).map_err(|error| error.to_string());
+    blanks::parse(text, parser).map_err(|error| ConfigError(format!("--links: {error}. Example: {EXAMPLE}")))
 }
 
-fn fix_config(args: RemediationArgs, has_cluster: bool) -> Result<FixConfig, ConfigError> {
+fn fix_config(args: &RemediationArgs, has_cluster: bool) -> Result<FixConfig, ConfigError> {
     let settings = Settings {
         rights: args.rights.remediation,
         namespaces: args.rights.namespaces()?,
+        protected: None,
         own_namespace: String::new(),
         mode: args.remediation_mode,
         times: ProofTimes {
@@ -418,16 +431,24 @@ fn fix_config(args: RemediationArgs, has_cluster: bool) -> Result<FixConfig, Con
             timeout: args.proof_timeout,
         },
         max_automatic_per_hour: args.max_automatic_fixes,
-        git_secrets: args.git_secrets.into_iter().filter(|name| !name.is_empty()).collect(),
+        git_secrets: args
+            .git_secrets
+            .iter()
+            .filter(|name| !name.is_empty())
+            .cloned()
+            .collect(),
     };
     let rules = args
         .issue_repositories
         .as_deref()
         .filter(|text| !text.trim().is_empty());
-    let issue_repositories = opsdeck_controllers::tracker::parse_rules(rules.unwrap_or("[]"))
+    let issue_repositories = blanks::parse(rules.unwrap_or("[]"), opsdeck_controllers::tracker::parse_rules)
         .map_err(|error| ConfigError(format!("--issue-repositories: {error}")))?;
-    let source_code = opsdeck_controllers::source_code::Grants::parse(&args.source_code.unwrap_or_default())
-        .map_err(|error| ConfigError(format!("--source-code: {error}")))?;
+    let source_code = blanks::parse(
+        args.source_code.as_deref().unwrap_or_default(),
+        opsdeck_controllers::source_code::Grants::parse,
+    )
+    .map_err(|error| ConfigError(format!("--source-code: {error}")))?;
     for (flag, is_set) in [
         ("--issue-repositories", !issue_repositories.is_empty()),
         ("--source-code", !source_code.is_empty()),
@@ -446,7 +467,7 @@ fn fix_config(args: RemediationArgs, has_cluster: bool) -> Result<FixConfig, Con
         issue_repositories,
         quiet_time: args.fix_quiet_time,
         settings,
-        secret: args.fixes_secret,
+        secret: args.fixes_secret.clone(),
     })
 }
 

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::{Affinity, ResourceRequirements, Toleration};
 use opsdeck_api::{Phrase, phrase};
-use opsdeck_domain::postmortem::tracker::Rule;
+use opsdeck_domain::{fixes::protected::is_of_kubernetes, postmortem::tracker::Rule};
 use opsdeck_gitops::{code::grant::Grant, url::RepositoryUrl};
 use opsdeck_resources::{StringMap, is_dns_label};
 use serde::{Deserialize, Serialize};
@@ -59,6 +59,10 @@ pub enum InvalidSettings {
     Json(#[from] serde_path_to_error::Error<serde_json::Error>),
     #[error("namespace must be the name of a namespace that only these Jobs use")]
     Namespace,
+    #[error(
+        "the namespace {0} belongs to Kubernetes or to Opsdeck: choose one that only the Jobs of coding agents use"
+    )]
+    SharedNamespace(String),
     #[error("image, service and agents must not be empty")]
     Incomplete,
     #[error("agents[{index}]: {problem}")]
@@ -92,6 +96,15 @@ struct Entry {
     resources: Option<ResourceRequirements>,
     #[serde(default)]
     scheduling: Scheduling,
+}
+
+/// Refuses a namespace for the Jobs that has other pods. The right to create Jobs there covers
+/// their Secrets.
+pub fn require_dedicated(namespace: &str, own_namespace: &str) -> Result<(), InvalidSettings> {
+    if is_of_kubernetes(namespace) || namespace == "default" || namespace == own_namespace {
+        return Err(InvalidSettings::SharedNamespace(namespace.to_owned()));
+    }
+    Ok(())
 }
 
 // === impl Settings ===

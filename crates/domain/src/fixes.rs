@@ -27,6 +27,7 @@ pub mod parts;
 mod policy_change;
 mod proof;
 pub mod proposal;
+pub mod protected;
 pub mod public_freezes;
 pub mod pull_request;
 mod record;

@@ -3,6 +3,8 @@
 //! Editors on Windows start a file with a byte order mark, and Windows PowerShell writes UTF-16.
 //! The mark is invisible, but would become a part of a key or hide the first certificate.
 
+pub mod blanks;
+
 use encoding_rs::Encoding;
 use std::{fs, io, path::Path};
 

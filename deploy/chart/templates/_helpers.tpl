@@ -256,7 +256,7 @@ tlsConfig:
 {{- end }}
 {{- end }}
 {{- range .remediationNamespaces }}
-{{- if and $.Values.watchNamespaces (not (has . $.Values.watchNamespaces)) }}
+{{- if and $.Values.watchNamespaces (ne . "*") (not (has . $.Values.watchNamespaces)) }}
 {{- fail (printf "permissions.remediationNamespaces contains %s, which Opsdeck does not watch: add it to watchNamespaces." .) }}
 {{- end }}
 {{- end }}

@@ -44,15 +44,17 @@ pass (patternProperties), because its errors cannot give advice. */}}
 {{- if $idle }}
 
 Opsdeck does not run the ChatCLI Instances in {{ join ", " $idle }}. To run them, upgrade the release with
---set 'permissions.instances={ {{- concat (.Values.permissions.instances | default list) $idle | join "," -}} }'.
+--reset-then-reuse-values --set 'permissions.instances={ {{- concat (.Values.permissions.instances | default list) $idle | join "," -}} }'.
 {{- /* Before the first installation, only the operator can have defined the kind. */}}
 {{- else if and (not .Values.permissions.instances) .Release.IsInstall (.Capabilities.APIVersions.Has "platform.chatcli.io/v1alpha1/Instance") }}
 
-Opsdeck runs no ChatCLI Instance until you list its namespace: --set 'permissions.instances={NAMESPACE}'.
+Opsdeck runs no ChatCLI Instance until you list its namespace. Upgrade the release with
+--reset-then-reuse-values --set 'permissions.instances={NAMESPACE}'.
 {{- end }}
 {{- if and (not .Values.apiKeys.existingSecret) (lookup "v1" "Secret" .Release.Namespace "chatcli-operator-secrets") }}
 
-The API keys of the ChatCLI operator need --set apiKeys.existingSecret=chatcli-operator-secrets.
+The API keys of the ChatCLI operator need an upgrade of the release with
+--reset-then-reuse-values --set apiKeys.existingSecret=chatcli-operator-secrets.
 {{- end }}
 {{- if and .Values.permissions.instances (not (.Values.instances).imageTag) }}
 Instances without an image tag run latest. Pin a version with instances.imageTag.

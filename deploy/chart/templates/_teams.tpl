@@ -35,14 +35,23 @@
 {{- if and (eq $level "none") (include "opsdeck.teamFixes" . | fromJsonArray) }}workloads{{ else }}{{ $level }}{{ end }}
 {{- end }}
 
-{{- /* An empty list stands for all namespaces, so a team must not shorten it to its own. */}}
+{{- /* The server applies no fix in these namespaces, unless `opsdeck.remediationNamespaces` names them. */}}
+{{- define "opsdeck.namespacesOfTeams" -}}
+{{- $namespaces := list }}
+{{- range include "opsdeck.teams" . | fromJson }}
+{{- $namespaces = concat $namespaces .namespaces }}
+{{- end }}
+{{- $namespaces | uniq | toJson }}
+{{- end }}
+
+{{- /* An empty list means `*`, so a team must not shorten it to its own namespaces. */}}
 {{- define "opsdeck.remediationNamespaces" -}}
 {{- $listed := .Values.permissions.remediationNamespaces | default list }}
 {{- $ofTeams := include "opsdeck.teamFixes" . | fromJsonArray }}
 {{- if and $ofTeams (eq (.Values.permissions.remediation | default "none") "none") }}
 {{- $listed = $ofTeams }}
-{{- else if and $ofTeams $listed }}
-{{- $listed = concat $listed $ofTeams | uniq }}
+{{- else if $ofTeams }}
+{{- $listed = concat ($listed | default (list "*")) $ofTeams | uniq }}
 {{- end }}
 {{- toJson $listed }}
 {{- end }}

@@ -91,6 +91,7 @@ spec:
             {{- $notifications := .Values.notifications | default dict }}
             {{- $env := dict
               "OPSDECK_SOURCE" "kubernetes"
+              "OPSDECK_ALL_INTERFACES" "true"
               "OPSDECK_METRICS_LISTEN" "[::]:8080"
               "OPSDECK_LOG" "json"
               "OPSDECK_HELM_RELEASE" .Release.Name
@@ -105,6 +106,7 @@ spec:
               "OPSDECK_LEASE" (printf "%s-diagnosis" (include "opsdeck.name" .))
               "OPSDECK_REMEDIATION" (include "opsdeck.remediation" .)
               "OPSDECK_REMEDIATION_NAMESPACES" (include "opsdeck.remediationNamespaces" . | fromJsonArray | join ",")
+              "OPSDECK_TEAM_NAMESPACES" (include "opsdeck.namespacesOfTeams" . | fromJsonArray | join ",")
               "OPSDECK_REMEDIATION_MODE" (get $remediation "mode")
               "OPSDECK_CHAOS_NAMESPACES" (join "," .Values.permissions.chaos)
               "OPSDECK_CHAOS_IMAGE" (empty .Values.permissions.chaos | ternary "" (include "opsdeck.image" .))

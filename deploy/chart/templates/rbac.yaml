@@ -96,7 +96,10 @@ subjects:
 {{- if or (.Values.retention).incidents (.Values.retention).auditEvents }}
 {{- $_ := set $scopes "retention" $withOwn }}
 {{- end }}
-{{- $fixed := include "opsdeck.remediationNamespaces" . | fromJsonArray | default .Values.watchNamespaces }}
+{{- $fixed := include "opsdeck.remediationNamespaces" . | fromJsonArray }}
+{{- if or (empty $fixed) (has "*" $fixed) }}
+{{- $fixed = .Values.watchNamespaces }}
+{{- end }}
 {{- if ne (include "opsdeck.remediation" .) "none" }}
 {{- $_ := set $scopes "remediation-workloads" $fixed }}
 {{- end }}

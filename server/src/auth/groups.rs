@@ -188,7 +188,8 @@ impl GroupFile {
     fn load(&self) -> Result<(), GroupFileError> {
         let yaml =
             opsdeck_settings::read_text(&self.path).map_err(|error| GroupFileError::Read(self.path.clone(), error))?;
-        let mapping = GroupMapping::parse(&yaml).map_err(|error| GroupFileError::Parse(self.path.clone(), error))?;
+        let mapping = opsdeck_settings::blanks::parse(&yaml, GroupMapping::parse)
+            .map_err(|error| GroupFileError::Parse(self.path.clone(), error))?;
         self.mapping.store(Arc::new(mapping));
         Ok(())
     }

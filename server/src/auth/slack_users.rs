@@ -56,7 +56,7 @@ impl SlackUsers {
     pub fn read(directory: &Path, issuer: Option<&str>) -> Result<Self, String> {
         let path = directory.join(FILE);
         let yaml = opsdeck_settings::read_text(&path).map_err(|error| error.to_string());
-        (yaml.and_then(|yaml| Self::parse(&yaml, issuer)))
+        (yaml.and_then(|yaml| opsdeck_settings::blanks::parse(&yaml, |yaml| Self::parse(yaml, issuer))))
             .map_err(|error| format!("cannot read {}: {error}", path.display()))
     }
 

@@ -85,7 +85,7 @@ fn facts(settings: &FixSettings) -> AnyView {
     };
     let mode = describe_mode(settings);
     let namespaces = match settings.namespaces.as_slice() {
-        [] => tr("All").to_owned(),
+        [] => tr("All. Those of Kubernetes, of Opsdeck and of teams get fixes only if an admin names them.").to_owned(),
         names => names.join(", "),
     };
     let soak = format_duration(settings.soak_seconds);

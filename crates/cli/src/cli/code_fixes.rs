@@ -3,9 +3,11 @@
 use super::explanations::{Backend, ExplanationConfig};
 use crate::config::{ConfigError, FixConfig};
 use clap::Args;
-use opsdeck_code_fixes::settings::Settings;
+use opsdeck_code_fixes::settings::{Settings, require_dedicated};
 use opsdeck_model::Endpoint;
 use opsdeck_outgoing::Client;
+use opsdeck_settings::blanks;
+use opsdeck_store::source::kubernetes::operator_namespace;
 use std::net::SocketAddr;
 
 #[derive(Debug, Args)]
@@ -40,7 +42,9 @@ impl CodeFixArgs {
             return Ok(None);
         };
         let error = |problem: &str| ConfigError(format!("--code-fixes: {problem}"));
-        let settings = Settings::parse(json).map_err(|invalid| error(&invalid.to_string()))?;
+        let parser = |json: &str| Settings::parse(json).map_err(|invalid| invalid.to_string());
+        let settings = blanks::parse(json, parser).map_err(|invalid| error(&invalid))?;
+        require_dedicated(&settings.namespace, &operator_namespace()).map_err(|shared| error(&shared.to_string()))?;
         if !has_cluster {
             return Err(error("coding agents need --source kubernetes"));
         }

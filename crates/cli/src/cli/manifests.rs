@@ -8,6 +8,7 @@ use opsdeck_cluster::{
     Permissions, argo_sync_manifests, chaos_manifests, code_fix_manifests, fleet_manifests, group_manifests,
     hub_manifests, instance_manifests, rbac_manifests, remediation_manifests,
 };
+use opsdeck_code_fixes::settings::require_dedicated;
 use opsdeck_remediation::Rights;
 use opsdeck_server::rest;
 
@@ -99,6 +100,11 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     let synced = (args.argo_sync_namespaces.iter()).map(|name| config::parse_namespace(name, "--argo-sync-namespaces"));
     let synced: Vec<_> = synced.collect::<Result<_, _>>()?;
     let work = (args.code_fix_namespace.as_ref()).map(|name| config::parse_namespace(name, "--code-fix-namespace"));
+    let work = work.transpose()?;
+    if let Some(work) = &work {
+        require_dedicated(work, &namespace)
+            .map_err(|shared| config::ConfigError(format!("--code-fix-namespace: {shared}")))?;
+    }
     let permissions = Permissions {
         diagnosis: !args.no_diagnosis,
         config_maps: args.config_maps,
@@ -113,7 +119,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
         fleet_manifests(&namespace, &args.fleet_secrets),
         argo_sync_manifests(&namespace, &synced),
         chaos_manifests(&namespace, &Vec::from_iter(args.drills.namespaces(&watched)?)),
-        code_fix_manifests(&namespace, work.transpose()?),
+        code_fix_manifests(&namespace, work),
         instance_manifests(
             &namespace,
             &args.instances.namespaces(&watched)?,

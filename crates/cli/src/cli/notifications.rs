@@ -18,8 +18,9 @@ use opsdeck_domain::notifications::{
 };
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{ChannelType, is_dns_label};
-use opsdeck_settings::{read_text, yaml_error};
+use opsdeck_settings::{blanks, read_text, yaml_error};
 use secrecy::{ExposeSecret as _, SecretString};
+use serde::de::DeserializeOwned;
 use std::{
     collections::BTreeMap,
     convert::Infallible,
@@ -142,8 +143,9 @@ fn parse_secret(text: &str) -> Result<String, &'static str> {
 }
 
 fn parse_silences(text: &str) -> Result<Vec<Silence>, ConfigError> {
-    let invalid = |error: serde_json::Error| ConfigError(format!("--silences: {error}"));
-    let bodies: Vec<SilenceBody> = serde_json::from_str(text).map_err(invalid)?;
+    let parser = |text: &str| serde_json::from_str(text).map_err(|error| error.to_string());
+    let invalid = |error: String| ConfigError(format!("--silences: {error}"));
+    let bodies: Vec<SilenceBody> = blanks::parse(text, parser).map_err(invalid)?;
     let check = |(body, number): (&SilenceBody, usize)| {
         configured(body).map_err(|error| ConfigError(format!("--silences: entry {number}: {}", error.message)))
     };
@@ -167,12 +169,18 @@ fn open_slack_app(directory: PathBuf) -> Result<SlackApp, ConfigError> {
     SlackApp::open(directory).map_err(|error| ConfigError(format!("--slack-app-dir: {}", error.0)))
 }
 
+fn parse_yaml<T: DeserializeOwned>(yaml: &str, expected: &str) -> Result<T, String> {
+    blanks::parse(yaml, |yaml| {
+        serde_saphyr::from_str(yaml).map_err(|error| yaml_error(&error, expected))
+    })
+}
+
 /// The errors quote neither the path nor the file, because both can be the URL of a calendar.
 fn read_calendars(path: PathBuf) -> Result<Arc<Calendars>, ConfigError> {
     const EXPECTED: &str = "YAML such as {calendars: [{url: URL, owner: payments}], slackIds: {Ana: U0123}}";
     let invalid = |problem: &str| ConfigError(format!("--on-call: {problem}"));
     let yaml = read_text(path).map_err(|error| invalid(&format!("cannot read the file: {error}")))?;
-    let calendars: Calendars = serde_saphyr::from_str(&yaml).map_err(|error| invalid(&yaml_error(&error, EXPECTED)))?;
+    let calendars: Calendars = parse_yaml(&yaml, EXPECTED).map_err(|error| invalid(&error))?;
     calendars.mistake().map(invalid).map_or(Ok(Arc::new(calendars)), Err)
 }
 
@@ -184,8 +192,8 @@ fn slack_webhook(url: &str) -> Result<Channel, &'static str> {
 fn read_channels(directory: &Path) -> Result<Vec<(FileChannel, Option<Channel>)>, String> {
     const EXPECTED: &str = "entries such as `shop: {namespaces: [shop]}`";
     let read = |file: &str| read_text(directory.join(file)).map_err(|error| format!("{file}: {error}"));
-    let rules: BTreeMap<String, FileChannel> = serde_saphyr::from_str(&read("channels.yaml")?)
-        .map_err(|error| format!("channels.yaml: {}", yaml_error(&error, EXPECTED)))?;
+    let rules: BTreeMap<String, FileChannel> =
+        parse_yaml(&read("channels.yaml")?, EXPECTED).map_err(|error| format!("channels.yaml: {error}"))?;
     let channels = rules.into_iter().map(|(name, mut own)| {
         if name == FLAG_CHANNEL || !is_dns_label(&name) {
             return Err("channels.yaml: expected names such as shop-team, other than slack".to_owned());

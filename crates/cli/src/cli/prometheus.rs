@@ -172,7 +172,8 @@ impl PrometheusArgs {
 fn read_queries(path: &Path) -> Result<Vec<Source>, ConfigError> {
     let invalid = |reason: String| ConfigError(format!("--prometheus-queries-file {}: {reason}", path.display()));
     let text = opsdeck_settings::read_text(path).map_err(|error| invalid(error.to_string()))?;
-    let queries: Vec<OwnQuery> = serde_saphyr::from_str(&text).map_err(|error| invalid(error.to_string()))?;
+    let parser = |text: &str| serde_saphyr::from_str(text).map_err(|error| error.without_snippet().to_string());
+    let queries: Vec<OwnQuery> = opsdeck_settings::blanks::parse(&text, parser).map_err(invalid)?;
     let sources = queries.into_iter().map(Source::try_from);
     sources.collect::<Result<_, _>>().map_err(invalid)
 }

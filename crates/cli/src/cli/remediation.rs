@@ -7,14 +7,27 @@ use clap::{
     builder::{PossibleValuesParser, TypedValueParser},
 };
 use jiff::SignedDuration;
-use opsdeck_domain::fixes::Mode;
+use opsdeck_domain::fixes::{Mode, protected::ProtectedNamespaces};
 use opsdeck_remediation::Rights;
+use opsdeck_resources::is_dns_label;
 use std::collections::BTreeSet;
+
+/// The entry of `--remediation-namespaces` for all namespaces that are not protected.
+const OTHERS: &str = "*";
 
 #[derive(Debug, Args)]
 pub struct RemediationArgs {
     #[command(flatten)]
     pub rights: RightsArgs,
+    /// Namespaces of teams, or patterns such as `shop-*`. They get fixes only if
+    /// --remediation-namespaces names them [default: none].
+    #[arg(
+        long,
+        env = "OPSDECK_TEAM_NAMESPACES",
+        value_name = "NAMESPACE,…",
+        value_delimiter = ','
+    )]
+    pub team_namespaces: Vec<String>,
     /// Only suggest fixes (observe), wait for an approval (approve), or apply rule-based fixes
     /// automatically unless they need human review (auto).
     #[arg(
@@ -72,7 +85,8 @@ pub struct RightsArgs {
         value_parser = rights()
     )]
     pub remediation: Rights,
-    /// Namespaces in which fixes are applied [default: all that are watched].
+    /// Namespaces in which fixes are applied. `*` stands for all that are watched, except `kube-*`
+    /// and those of Opsdeck and of teams [default: *].
     #[arg(
         long,
         env = "OPSDECK_REMEDIATION_NAMESPACES",
@@ -82,11 +96,31 @@ pub struct RightsArgs {
     pub remediation_namespaces: Vec<String>,
 }
 
+impl RemediationArgs {
+    /// `own` has the namespaces of this installation.
+    pub(crate) fn protected(&self, own: Vec<String>) -> Result<ProtectedNamespaces, ConfigError> {
+        let patterns = self.team_namespaces.iter().map(|pattern| pattern.trim());
+        let teams = Vec::from_iter(patterns.filter(|pattern| !pattern.is_empty()).map(str::to_owned));
+        // A pattern that can match nothing would protect nothing.
+        if let Some(invalid) = teams.iter().find(|pattern| !is_dns_label(&pattern.replace('*', "a"))) {
+            return Err(ConfigError(format!("--team-namespaces: invalid namespace {invalid:?}")));
+        }
+        Ok(ProtectedNamespaces::new(own, teams, self.rights.named()?))
+    }
+}
+
 impl RightsArgs {
-    /// Returns the namespaces without blanks and duplicates.
+    /// Returns the namespaces that the rights must cover. An empty list stands for all.
     pub fn namespaces(&self) -> Result<Vec<String>, ConfigError> {
+        let named = self.named()?;
+        let has_others = self.remediation_namespaces.iter().any(|name| name.trim() == OTHERS);
+        Ok(if has_others { Vec::new() } else { named })
+    }
+
+    /// Returns the named namespaces without blanks and duplicates.
+    fn named(&self) -> Result<Vec<String>, ConfigError> {
         let names: BTreeSet<_> = self.remediation_namespaces.iter().map(|name| name.trim()).collect();
-        let names = names.into_iter().filter(|name| !name.is_empty());
+        let names = names.into_iter().filter(|name| !name.is_empty() && *name != OTHERS);
         names
             .map(|name| parse_namespace(name, "--remediation-namespaces"))
             .collect()

@@ -4,6 +4,7 @@ use crate::config::ConfigError;
 use clap::Args;
 use opsdeck_diagnosis::LogRules;
 use opsdeck_server::file_watch::FileWatch;
+use opsdeck_settings::blanks;
 use std::{
     fs::{self, File},
     io::{self, Read as _},
@@ -42,6 +43,12 @@ impl Rules {
         Ok(Self { latest, file })
     }
 
+    /// Returns the path of the file, if it has no rules.
+    pub(super) fn empty_file(&self) -> Option<&Path> {
+        let (path, _) = self.file.as_ref()?;
+        (self.latest.borrow().count() == 0).then_some(path.as_path())
+    }
+
     pub fn subscribe(&self) -> watch::Receiver<LogRules> {
         self.latest.subscribe()
     }
@@ -64,7 +71,10 @@ impl Rules {
 
 fn read(path: &Path) -> Result<LogRules, ConfigError> {
     let bytes = read_start(path).map_err(|error| format!("cannot read it: {error}"));
-    let rules = bytes.and_then(|bytes| LogRules::parse(&bytes));
+    let rules = bytes.and_then(|bytes| match str::from_utf8(&bytes) {
+        Ok(text) if text.len() <= LogRules::MAX_BYTES => blanks::parse(text, |text| LogRules::parse(text.as_bytes())),
+        _ => LogRules::parse(&bytes),
+    });
     rules.map_err(|message| ConfigError(format!("--rules: {}: {message}", path.display())))
 }
 

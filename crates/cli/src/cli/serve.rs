@@ -36,9 +36,14 @@ pub type NetworkEntry = Option<IpNet>;
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Network")]
 pub struct ServeArgs {
-    /// Address to listen on [default: port 8090 on all interfaces].
+    /// Address to listen on [default: 127.0.0.1:8090, or with --tls-cert port 8090 on all
+    /// interfaces].
     #[arg(long, env = "OPSDECK_LISTEN")]
     pub listen: Option<SocketAddr>,
+    /// Listen on all interfaces without TLS too, as behind a proxy. The image and the chart set it.
+    /// --listen takes precedence.
+    #[arg(long, env = "OPSDECK_ALL_INTERFACES", value_parser = BoolishValueParser::new())]
+    pub all_interfaces: bool,
     /// Port to listen on, for compatibility with the ChatCLI operator. --listen takes precedence.
     #[arg(long, env = "CHATCLI_AIOPS_PORT", hide = true, value_name = "CHATCLI_AIOPS_PORT", value_parser = parse_port)]
     pub port: Option<u16>,

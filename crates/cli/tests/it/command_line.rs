@@ -1,6 +1,12 @@
 //! The command line: exit codes, error messages and the output of the small commands.
 
+use crate::listener::TestCertificate;
+use clap::Parser as _;
 use flate2::{Compression, write::GzEncoder};
+use opsdeck::{
+    cli::{self, Cli},
+    config::Config,
+};
 use opsdeck_testkit::process::ServerProcess;
 use serde_json::{Value, json};
 use std::{
@@ -61,6 +67,48 @@ fn default_configuration_is_valid() {
 }
 
 #[test]
+fn plain_http_stays_on_loopback() {
+    let certificate = TestCertificate::new();
+    let files = certificate.files();
+    let tls = format!("--tls-cert={} --tls-key={}", files.cert.display(), files.key.display());
+    for (flags, expected) in [
+        ("", "127.0.0.1:8090"),
+        ("--port=9000", "127.0.0.1:9000"),
+        (tls.as_str(), "[::]:8090"),
+        ("--all-interfaces --port=9000", "[::]:9000"),
+        ("--all-interfaces --listen=127.0.0.1:9000", "127.0.0.1:9000"),
+        ("--listen=0.0.0.0:9000", "0.0.0.0:9000"),
+    ] {
+        let line = format!("opsdeck serve --source=embedded --data-dir=unused {flags}");
+        let cli::Command::Serve(args) = Cli::parse_from(line.split_whitespace()).command else {
+            unreachable!("the command is serve");
+        };
+        assert_eq!(Config::try_from(args).unwrap().listen.to_string(), expected, "{flags}");
+    }
+}
+
+#[test]
+fn agents_need_namespace_of_their_own() {
+    for namespace in ["kube-system", "kube-public", "default", "ops"] {
+        let agent = json!({"namespaces": ["shop"], "url": "https://git.example/a/b", "image": "a", "command": "a"});
+        let settings = json!({"namespace": namespace, "image": "a", "service": "a", "agents": [agent]});
+        let mut check = opsdeck(&["config", "check", "--source=kubernetes", "--git-secrets=git"]);
+        check.args(["--model-url=http://127.0.0.1:1/v1", "--model=m"]);
+        check
+            .env("POD_NAMESPACE", "ops")
+            .env("OPSDECK_CODE_FIXES", settings.to_string());
+        let rights = run(&["rbac", "--namespace=ops", "--code-fix-namespace", namespace]);
+        for output in [check.output().unwrap(), rights] {
+            let error = usage_error(&output);
+            assert!(
+                error.contains(&format!("the namespace {namespace} belongs to")),
+                "{error}"
+            );
+        }
+    }
+}
+
+#[test]
 fn invalid_configuration_names_the_flag() {
     for (args, message) in [
         (&["--tls-cert", "some.pem"][..], "--tls-key"),
@@ -80,6 +128,7 @@ fn invalid_configuration_names_the_flag() {
         (&["--public-url", "ops.example"], "--public-url"),
         (&["--trusted-proxies", "proxy.example"], "--trusted-proxies"),
         (&["--drain-delay", "soon"], "--drain-delay"),
+        (&["--team-namespaces", "Shop-*"], "--team-namespaces"),
         (&["--port", "http"], "CHATCLI_AIOPS_PORT"),
     ] {
         let error = usage_error(&check_config(args));

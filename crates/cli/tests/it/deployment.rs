@@ -138,6 +138,7 @@ fn chart_matches_image() {
         .lines()
         .find_map(|line| line.strip_prefix("USER "))
         .expect("a user");
+    assert!(dockerfile.contains("\nENV OPSDECK_ALL_INTERFACES=true\n"));
     let (user, group) = user.split_once(':').unwrap();
     assert!(deployment.contains(&format!("runAsUser: {user}\n        runAsGroup: {group}\n")));
 }

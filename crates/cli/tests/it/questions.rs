@@ -1,6 +1,6 @@
 //! The questions that a write asks with the header `X-Opsdeck-Ask`, and what it keeps.
 
-use crate::operations::start;
+use crate::operations::{run, start};
 use opsdeck_api::request::ASK_HEADER;
 use opsdeck_testkit::{
     client::{self, TestResponse},
@@ -136,6 +136,42 @@ async fn question_suggests_no_foreign_name() {
     let own = post("travle");
     assert!(own.status == 409 && !own.text.contains("travel"), "{own:?}");
     assert_eq!([post("travel").status, post("absent").status], [403, 403]);
+
+    let [own, existing, absent] = ["travle", "travel", "absent"].map(|namespace| {
+        let body = silence(json!({"namespace": namespace}), "1h");
+        preview.post(key.as_str().unwrap(), "", "/silences", &body)
+    });
+    assert!(own.status == 400 && !own.text.contains("travel"), "{own:?}");
+    assert_eq!([existing.status, absent.status], [403, 403]);
+}
+
+#[tokio::test]
+async fn silence_of_misspelled_namespace_is_refused() {
+    let preview = Preview(start().await);
+    let stored = || preview.get("/silences?namespace=travle")["metadata"]["totalCount"].take();
+    let mut body = silence(json!({"namespace": "travle"}), "1h");
+    let refused = preview.post(OPERATOR, "", "/silences", &body);
+    refused.assert_error(400, "invalid");
+    for part in ["Did you mean travel?", "allowUnknownNamespace=true"] {
+        assert!(refused.text.contains(part), "{refused:?}");
+    }
+    let line = "silence -n travle --for 1h --reason Load";
+    let [_, error] = run(&preview.0, OPERATOR, line, 2);
+    assert!(error.contains("Did you mean travel?"), "{error}");
+    assert_eq!(stored(), 0);
+
+    run(&preview.0, OPERATOR, &format!("{line} --allow-unknown-namespace"), 0);
+    let meant = preview.save(OPERATOR, "", "/silences?allowUnknownNamespace=true", &body);
+    // An edit does not ask for the same name again.
+    (body["replaces"], body["duration"]) = (meant["id"].clone(), "2h".into());
+    preview.save(OPERATOR, "", "/silences", &body);
+    assert_eq!(stored(), 2);
+    preview.save(
+        OPERATOR,
+        "",
+        "/silences",
+        &silence(json!({"namespace": "travel"}), "1h"),
+    );
 }
 
 #[tokio::test]

@@ -1,15 +1,18 @@
 //! The rights, the mode and the limits of an installation.
 
+use super::protected::{ProtectedNamespaces, Protection};
 use jiff::SignedDuration;
 use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_remediation::{Check, PreparedFix, Rights, proof::ProofTimes};
+use opsdeck_remediation::{Check, PreparedFix, Request, Rights, proof::ProofTimes};
 
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub rights: Rights,
     /// The namespaces that the rights cover. Empty for all.
     pub namespaces: Vec<String>,
+    /// The exceptions from "all". None for a command that has only the rights of its user.
+    pub protected: Option<ProtectedNamespaces>,
     /// See [`crate::access::tenancy`]. The policies of this namespace are a floor for all others.
     pub own_namespace: String,
     pub mode: Mode,
@@ -45,8 +48,54 @@ impl Settings {
         let is_listed = self.namespaces.is_empty() || self.namespaces.iter().any(|other| other == namespace);
         match namespace {
             "" => self.rights == Rights::All,
-            _ => self.rights != Rights::None && is_listed,
+            _ => self.rights != Rights::None && is_listed && self.protection(namespace).is_none(),
         }
+    }
+
+    fn protection(&self, namespace: &str) -> Option<Protection> {
+        self.protected.as_ref()?.protection(namespace)
+    }
+
+    /// Tells how to allow fixes in a namespace that gets none.
+    fn how_to_allow(&self, namespace: &str) -> Phrase {
+        match self.protection(namespace) {
+            Some(Protection::Team) => phrase!(
+                "The namespace {} belongs to a team, and gets no fixes. To allow them, add it to \
+                 teams.NAME.fixes in the Helm chart (--remediation-namespaces).",
+                namespace
+            ),
+            // A list with only this name would end the fixes everywhere else.
+            Some(Protection::System) if self.namespaces.is_empty() => phrase!(
+                "The namespace {} belongs to Kubernetes or to Opsdeck, and gets no fixes. To allow them, add it \
+                 to permissions.remediationNamespaces in the Helm chart (--remediation-namespaces), beside * for \
+                 the other namespaces.",
+                namespace
+            ),
+            Some(Protection::System) | None => phrase!(
+                "Opsdeck has no rights to apply fixes in the namespace {}. To grant them, add it to \
+                 permissions.remediationNamespaces in the Helm chart (--remediation-namespaces).",
+                namespace
+            ),
+        }
+    }
+
+    /// Tells how to allow a change of an object in a protected namespace, or of that namespace.
+    fn protection_of_object(&self, kind: &str, namespace: &str, name: &str) -> Option<Phrase> {
+        let namespace = if kind == "Namespace" { name } else { namespace };
+        self.protection(namespace).map(|_| self.how_to_allow(namespace))
+    }
+
+    /// Checks each object that a fix changes, because it can be outside the target's namespace.
+    fn protection_of_operations(&self, fix: &PreparedFix) -> Option<Phrase> {
+        fix.operations.iter().find_map(|operation| {
+            // A drain is a fix of the node. The namespaces of Applications have a setting of their own.
+            let is_drain = fix.target.kind == "Node" && matches!(operation.request, Request::Evict);
+            if is_drain || operation.check == Check::Synced {
+                return None;
+            }
+            let object = &operation.object;
+            self.protection_of_object(&object.kind, &object.namespace, &object.name)
+        })
     }
 
     /// Returns the rights with which fixes of this object are applied.
@@ -64,13 +113,9 @@ impl Settings {
             _ if self.mode == Mode::Observe => "Opsdeck applies no fixes in the mode observe. To change that, set \
                                                 remediation.mode in the Helm chart (--remediation-mode) to approve."
                 .into(),
-            _ if self.covers(namespace) => return None,
+            _ if self.covers(namespace) => return self.protection_of_object(&target.kind, namespace, &target.name),
             _ if namespace.is_empty() => NEEDS_ALL_RIGHTS.into(),
-            _ => phrase!(
-                "Opsdeck has no rights to apply fixes in the namespace {}. To grant them, add it to \
-                 permissions.remediationNamespaces in the Helm chart (--remediation-namespaces).",
-                namespace
-            ),
+            _ => self.how_to_allow(namespace),
         })
     }
 
@@ -87,7 +132,9 @@ impl Settings {
             _ if !fix.is_checked_by_server => Some(DRY_RUN_FORBIDDEN),
             _ => None,
         };
-        self.obstacle(&fix.target).or(of_fix.map(Phrase::from))
+        self.obstacle(&fix.target)
+            .or_else(|| self.protection_of_operations(fix))
+            .or(of_fix.map(Phrase::from))
     }
 }
 
@@ -109,6 +156,7 @@ impl Default for Settings {
         Self {
             rights: Rights::None,
             namespaces: Vec::new(),
+            protected: None,
             own_namespace: String::new(),
             mode: Mode::default(),
             times: ProofTimes {

@@ -74,23 +74,27 @@ impl<'a> Names<'a> {
         ))
     }
 
+    /// Checks the namespace of a silence.
+    pub fn silenced_namespace(&self, silence: &Silence, issues: &[&Issue]) -> Option<Question> {
+        let name = silence.namespace.as_deref()?;
+        // An alert can name a namespace that Opsdeck does not see.
+        if detected_objects(issues).any(|it| it.namespace == name) {
+            return None;
+        }
+        self.namespace(name)
+    }
+
     /// Checks the selectors of a silence. Its workload can be any object that has an incident.
     pub fn silenced(&self, silence: &Silence, issues: &[&Issue]) -> Option<Question> {
+        if let Some(question) = self.silenced_namespace(silence, issues) {
+            return Some(question);
+        }
         if let Some(node) = &silence.node {
             return self.node(node);
         }
         let namespace = silence.namespace.as_deref();
         let is_selected = |other: &str| namespace.is_none_or(|namespace| namespace == other);
-        // A declared incident can have the same typo, and no silence selects it.
-        let detected = issues.iter().filter(|issue| !origin::is_declared(issue));
-        let objects = detected.map(|issue| &issue.spec.resource);
-        let objects = Vec::from_iter(objects.filter(|it| is_selected(&it.namespace)));
-        // An alert can name a namespace that Opsdeck does not see.
-        if objects.is_empty()
-            && let Some(question) = namespace.and_then(|name| self.namespace(name))
-        {
-            return Some(question);
-        }
+        let objects = Vec::from_iter(detected_objects(issues).filter(|it| is_selected(&it.namespace)));
         let name = silence.workload.as_deref()?;
         let workloads = self.workloads().filter(|it| is_selected(&it.namespace));
         let of_incidents = objects.iter().map(|it| it.name.as_str());
@@ -129,6 +133,12 @@ impl<'a> Names<'a> {
             && cluster.deployments.is_known_in(namespace)
             && !unread_kinds.iter().any(|kind| WorkloadKind::is_top_level(kind))
     }
+}
+
+/// Leaves out declared incidents. They can have the same typo, and no silence selects them.
+fn detected_objects<'a>(issues: &'a [&Issue]) -> impl Iterator<Item = &'a opsdeck_resources::ResourceRef> {
+    let detected = issues.iter().filter(|issue| !origin::is_declared(issue));
+    detected.map(|issue| &issue.spec.resource)
 }
 
 fn ask(fact: Phrase, meant: Option<&str>) -> Question {

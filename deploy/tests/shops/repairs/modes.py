@@ -156,6 +156,8 @@ def server(reports: Path, *more_flags: str, person: type[Approver] = Approver) -
         keys = f"{folder}/keys.yaml"
         key = run(f'"$OPSDECK_BIN" keys add --role admin --name on-call --api-keys-file {keys}').strip()
         flags = f"--listen {ADDRESS} --source kubernetes --remediation all --rate-limit-key 100000 --drain-delay 0s"
+        # One fault is in CoreDNS.
+        flags += " --remediation-namespaces *,kube-system"
         command = [os.environ["OPSDECK_BIN"], "serve", *flags.split(), "--api-keys-file", keys, *PROOF, *more_flags]
         variables = os.environ | {"POD_NAMESPACE": "opsdeck"}
         # Linux shares the CPU by session. Beside dozens of kubectl, the server would lose its Lease.

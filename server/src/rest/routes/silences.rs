@@ -8,8 +8,9 @@ use axum::{
 };
 use http::StatusCode;
 use opsdeck_api::{
-    List, Role, Single,
+    List, Phrase, Role, Single,
     access::Scope,
+    phrase,
     silence::{ExtendSilenceBody, Silence, SilenceBody, SilenceMatches, parse_labels},
 };
 use opsdeck_diagnosis::ResourceRef;
@@ -99,8 +100,15 @@ pub(crate) async fn get_silence_matches(request: ApiRequest) -> Result<Response,
 /// Create a silence
 ///
 /// Its problems stay visible, but get no message, escalation or automatic fix. Repeating a request
-/// with another end changes the end.
-#[utoipa::path(post, path = "/silences", responses((status = 201, body = Single<Silence>)))]
+/// with another end changes the end. A namespace that Opsdeck knows to be missing is a 400.
+#[utoipa::path(
+    post,
+    path = "/silences",
+    params(
+        ("allowUnknownNamespace" = Option<bool>, Query, description = "Accepts a namespace that does not exist yet, or that Opsdeck does not watch."),
+    ),
+    responses((status = 201, body = Single<Silence>)),
+)]
 pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<SilenceBody>) -> Result<Response, Error> {
     // Other routes take the namespace from the query. Ignoring it would affect the whole cluster.
     if (request.params.get("namespace")).is_some_and(|it| Some(it) != body.namespace.as_deref()) {
@@ -121,6 +129,9 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
         read_stored(&request).await?;
     }
     (request.confirmation).require(|| questions_about(&request, &silence, replaced.as_ref()))?;
+    if replaced.as_ref().is_none_or(|old| old.namespace != silence.namespace) {
+        require_known_namespace(&request, &silence)?;
+    }
     let replaced = replaced.map(|old| ended_now(old, &request));
     let create = |stored: &mut StoredSilences| {
         let mut event = Event::Created;
@@ -139,6 +150,24 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
     };
     store(&request, &silence, create).await?;
     Ok((StatusCode::CREATED, respond(&request, silence)?).into_response())
+}
+
+/// Refuses a misspelled namespace, whose silence would let the planned work page. A client that
+/// takes questions has confirmed the name already.
+fn require_known_namespace(request: &ApiRequest, silence: &Silence) -> Result<(), Error> {
+    if request.params.flag("allowUnknownNamespace") == Some(true) || request.confirmation.is_wanted() {
+        return Ok(());
+    }
+    let snapshot = request.snapshot();
+    let issues = Vec::from_iter(snapshot.believed_incidents().filter_map(AnyIncident::source_issue));
+    let Some(question) = request
+        .check_names(|names| names.silenced_namespace(silence, &issues))
+        .pop()
+    else {
+        return Ok(());
+    };
+    let advice = phrase!("To silence it anyway, add ?allowUnknownNamespace=true (--allow-unknown-namespace).");
+    Err(Error::invalid("namespace", Phrase::join([question.text, advice], " ")))
 }
 
 /// `replaced` is the silence that the request edits.

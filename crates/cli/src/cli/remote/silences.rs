@@ -29,6 +29,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub struct SilenceArgs {
     #[command(flatten)]
     new: NewSilence,
+    /// Accept a namespace that does not exist yet, or that the server does not watch.
+    #[arg(long, conflicts_with = "end")]
+    allow_unknown_namespace: bool,
     /// Expire the silence with this ID.
     #[arg(long, value_name = "ID", conflicts_with = "NewSilence")]
     end: Option<String>,
@@ -104,7 +107,8 @@ pub struct DeclareArgs {
     common: CommonArgs,
 }
 
-pub(super) async fn silence(SilenceArgs { new, end, common }: &SilenceArgs) -> Result<(), BoxError> {
+pub(super) async fn silence(args: &SilenceArgs) -> Result<(), BoxError> {
+    let SilenceArgs { new, end, common, .. } = args;
     let (client, _) = Client::connect(&common.server).await?;
     let (silence, outcome) = if let Some(id) = end {
         if id.is_empty() || !id.chars().all(|c| c.is_ascii_alphanumeric()) {
@@ -126,7 +130,12 @@ pub(super) async fn silence(SilenceArgs { new, end, common }: &SilenceArgs) -> R
                 .as_deref()
                 .map(|text| StringMap::from_iter(parse_labels(text)))
         );
-        (client.post("/silences", &body).await?, "Silence created.")
+        let target = if args.allow_unknown_namespace {
+            "/silences?allowUnknownNamespace=true"
+        } else {
+            "/silences"
+        };
+        (client.post(target, &body).await?, "Silence created.")
     };
     let found = match end {
         None => matches(&client, new, common).await,
