@@ -38,10 +38,11 @@ docs_of() {
   case $1 in
     rust) echo "$DOCS" ;;
     slow_rust | shops) echo docs/how-to/verify.md ;;
-    cluster) echo docs/how-to/{chatcli,code-fixes,install,silences,teams}.md ;;
+    cluster) echo docs/how-to/{chatcli,code-fixes,install,operations,silences,teams,upgrade}.md ;;
     chart_readme) echo deploy/chart/README.md ;;
     alerting) echo docs/how-to/prometheus.md ;;
-    tutorial | upgrade | image) echo docs/tutorial/{first-fix,team}.md ;;
+    tutorial | image) echo docs/tutorial/{first-fix,team}.md ;;
+    upgrade) echo docs/tutorial/{first-fix,team}.md docs/how-to/upgrade.md ;;
     real_node) echo docs/tutorial/{first-fix,team}.md docs/how-to/{clusters,install,operations,sign-in}.md conformance/README.md ;;
   esac
 }

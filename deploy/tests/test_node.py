@@ -63,13 +63,13 @@ def test_documented_reset_and_restore_of_keys(release, tmp_path):
         urls = [f"http://{ip}:8090/api/v1/whoami" for ip in release.pod_addresses()]
         return {requests.get(url, headers={"X-API-Key": key}, timeout=REQUEST_TIMEOUT).ok for url in urls}
 
-    documented("docs/how-to/operations.md", r"^kubectl .* > api-keys.json$")
+    documented("docs/how-to/operations.md", r"^kubectl .* opsdeck-keys .*\n.* api-keys.json$")
     new_key = documented("docs/how-to/sign-in.md", r"^kubectl .* keys reset-admin$")
     # Faster attempts would reach the limit for invalid keys.
     wait_for(lambda: accept(new_key), {True}, interval=3)
     assert accept(release.key) == {False}
 
-    documented("docs/how-to/operations.md", r"^kubectl .* patch secret opsdeck-keys .*\n.*\nEND$")
+    documented("docs/how-to/operations.md", r"^test .* patch secret opsdeck-keys .*\n.*\nEND$")
     wait_for(lambda: accept(release.key), {True}, interval=3)
     assert accept(new_key) == {False}
 
