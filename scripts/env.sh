@@ -35,7 +35,7 @@ NODE_EXPORTER=apt
 VICTORIA_METRICS=apt
 OXLINT=1.101.0
 # The commit or tag from which the upgrade test starts. Move it after each release.
-export PREVIOUS_RELEASE=964451296574677f553272203a6242f98065cc1d
+export PREVIOUS_RELEASE=9d5894268525b84b7e3a580f1e88495c9ac76175
 PROMETHEUS=2.34.0
 SHELLCHECK=0.11.0
 # The programs come from apt. Raise these numbers after changing their installation in tools.sh.

@@ -3,6 +3,8 @@
 import hashlib
 import json
 import os
+import re
+from pathlib import Path
 
 import pytest
 from helpers import IMAGE, Receiver, Release, load, node_address, objects, reset_cluster, run, wait_for
@@ -11,18 +13,35 @@ from test_tutorial import code_blocks, run_block, web_server
 VALUES = (
     f"--set image.repository={IMAGE},env.OPSDECK_RATE_LIMIT_KEY=100000,drainSeconds=5"
     ",permissions.remediation=workloads,remediation.soakTime=5s"
-    f",notifications.allowedNetworks[0]={node_address()}"
+    f",notifications.allowedNetworks[0]={node_address()},notifications.pager.secretName=pager"
 )
-UPGRADE = f"helm upgrade opsdeck deploy/chart {VALUES}"
+
+
+def documented_upgrade(folder, edit):
+    """Returns the command of the manual, for which the sed script `edit` takes the editor's place."""
+    command = re.findall(r"^```sh\n(.*?)\n```", Path("docs/how-to/upgrade.md").read_text(), re.DOTALL | re.MULTILINE)[0]
+    (folder / "deploy").symlink_to(Path("deploy").resolve())
+    return f"cd {folder} && EDITOR='sed --in-place {edit}' && {command}"
 
 
 @pytest.fixture(scope="module")
-def release(tmp_path_factory):
+def cluster_pager():
+    """The pager of the chart, which gets every critical incident."""
+    with Receiver() as receiver:
+        yield receiver
+        receiver.shutdown()
+
+
+@pytest.fixture(scope="module")
+def release(tmp_path_factory, cluster_pager):
     reset_cluster()
     run_block(code_blocks("first-fix.md")[0])
+    run("kubectl create namespace opsdeck")
+    settings = f"--from-literal routing_key={'0' * 32} --from-literal base_url={cluster_pager.url}"
+    run(f"kubectl --namespace opsdeck create secret generic pager {settings}")
     folder = tmp_path_factory.mktemp("previous")
     run(f"git archive {os.environ['PREVIOUS_RELEASE']} deploy/chart | tar --extract --directory {folder}")
-    install = f"helm install opsdeck {folder}/deploy/chart --namespace opsdeck --create-namespace --wait"
+    install = f"helm install opsdeck {folder}/deploy/chart --namespace opsdeck --wait"
     return Release("opsdeck", f"{install} {VALUES},image.tag=previous")
 
 
@@ -53,7 +72,7 @@ def open_alerts(release, pager):
     run("kubectl create namespace bank")
     apply("NotificationPolicy", "opsdeck", "on-call", {"enabled": True, "channels": [channel], "rules": [rule]})
     open_incident("first")
-    wait_for(lambda: requests_to(pager), [("trigger", "chatcli-bank-first")])
+    wait_for(lambda: requests_to(pager), [("trigger", alert_key("first"))])
     open_incident("second")
     open_incident("third")
     wait_for(lambda: len(requests_to(pager)), 2)
@@ -64,8 +83,17 @@ def requests_to(pager):
     return [(event["event_action"], event["dedup_key"]) for event in map(json.loads, pager.messages)]
 
 
-@pytest.mark.usefixtures("open_alerts")
-def test_upgrade_keeps_incident_fix_and_journal(release):
+def keys_of(pager, action):
+    return {key for sent, key in requests_to(pager) if sent == action}
+
+
+def alert_key(incident, namespace="bank"):
+    cluster = run("kubectl get namespace kube-system --output 'jsonpath={.metadata.uid}'").strip()
+    installation = hashlib.sha256(f"{cluster}/opsdeck".encode()).hexdigest()[:8]
+    return f"chatcli-{namespace}-{incident}.{installation}"
+
+
+def test_upgrade_keeps_state_and_pages_nobody(release, pager, cluster_pager, open_alerts, tmp_path):
     browser = release.sign_in()
 
     def get(path):
@@ -94,9 +122,14 @@ def test_upgrade_keeps_incident_fix_and_journal(release):
 
     wait_for(lambda: [fix["state"] for fix in fixes()], ["WaitingForApproval"])
     [waiting] = fixes()
+    # The alerts of `first`, of the summary, and of the web server.
+    wait_for(lambda: len(keys_of(cluster_pager, "trigger")), 3)
+    paged = keys_of(cluster_pager, "trigger")
+    assert alert_key(incident, "shop") in paged
 
     with load(release):
-        release.replace_pods(UPGRADE)
+        release.replace_pods(documented_upgrade(tmp_path, "/tag:.previous/d"))
+    assert ":previous" not in release.kubectl("get deployment/opsdeck --output jsonpath={..image}")
 
     wait_for(scalings, journal)
     assert incidents() == [(incident, False)]
@@ -107,6 +140,10 @@ def test_upgrade_keeps_incident_fix_and_journal(release):
     wait_for(lambda: [(fix["name"], fix["state"]) for fix in fixes()], [(waiting["name"], "Fixed")])
     wait_for(incidents, [(incident, True)])
     assert web_server() == ("8080", 1)
+    # The end of this alert shows that the pager of `--set` is still there, and that the new leader sends.
+    wait_for(lambda: keys_of(cluster_pager, "resolve"), {alert_key(incident, "shop")})
+    assert keys_of(cluster_pager, "trigger") == paged
+    assert requests_to(pager) == open_alerts
     print(run(f'OPSDECK_API_KEY={release.key.strip()} "$OPSDECK_BIN" doctor --server {release.url}'))
 
 
@@ -129,9 +166,7 @@ def test_upgrade_keeps_keys_of_open_alerts(release, pager, open_alerts):
 
     open_incident("fourth")
     wait_for(lambda: len(requests_to(pager)), 5)
-    cluster = run("kubectl get namespace kube-system --output 'jsonpath={.metadata.uid}'").strip()
-    installation = hashlib.sha256(f"{cluster}/opsdeck".encode()).hexdigest()[:8]
-    assert requests_to(pager)[-1] == ("trigger", f"chatcli-bank-fourth.{installation}")
+    assert requests_to(pager)[-1] == ("trigger", alert_key("fourth"))
 
 
 def test_rollouts_lose_no_requests(release):
@@ -139,7 +174,7 @@ def test_rollouts_lose_no_requests(release):
     run("kubectl delete runbooks,auditevents --all --wait=false")
 
     with load(release) as created:
-        release.replace_pods(f"{UPGRADE},clusterName=upgraded")
+        release.replace_pods("helm upgrade opsdeck deploy/chart --reset-then-reuse-values --set clusterName=upgraded")
         release.replace_pods("kubectl rollout restart deployment/opsdeck")
 
     assert {runbook["metadata"]["name"] for runbook in objects("runbooks")} == created
