@@ -1,9 +1,11 @@
 //! Deletes closed incidents and audit events when their period has passed.
 
+mod ignored;
 mod objects;
 pub mod room;
 mod run;
 
+pub use ignored::decide_with_ignored;
 pub use objects::is_name_used;
 pub use objects::{Readiness, decide, readiness, usage};
 pub use run::{Outcome, Run};
@@ -17,13 +19,11 @@ use opsdeck_domain::{
     maintenance::retention::{KINDS, Periods},
 };
 use opsdeck_resources::Kind;
-use opsdeck_store::source::BoxError;
 use prometheus_client::{
     metrics::{counter::Counter, family::Family},
     registry::Registry,
 };
 use std::time::Duration;
-use tokio::task::spawn_blocking;
 
 const INTERVAL: Duration = Duration::from_secs(3600);
 const BACKLOG_INTERVAL: Duration = Duration::from_secs(1);
@@ -87,8 +87,7 @@ impl Reconciler for Retention {
 
     async fn reconcile_shared(&self, context: &Context) -> Next {
         let (periods, snapshot, now) = (self.settings.periods, context.catalog.snapshot(), context.now());
-        let decision = spawn_blocking(move || decide(periods, &snapshot, now));
-        let decision = decision.await.map_err(BoxError::from)?;
+        let decision = decide_with_ignored(periods, snapshot, &*context.source, now).await?;
         if self.settings.is_dry_run {
             tracing::info!(due = ?decision.counts(), "dry run of the retention: nothing is deleted");
             return Ok(Some(context.after(INTERVAL)));

@@ -1,7 +1,7 @@
 //! The values that are masked somewhere in an object, so that they can be masked everywhere else.
 
 use crate::{
-    MASK, assignments::EXPLANATIONS, escapes::Unescaped, files::secret_settings, is_sensitive_name,
+    MASK, assignments::EXPLANATIONS, cut_off, escapes::Unescaped, files::secret_settings, is_sensitive_name,
     is_sensitive_variable, json_value, manifests::secret_values, names::is_choice, pieces, private_keys::is_marker,
 };
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
@@ -87,7 +87,8 @@ impl Credentials {
                 .flat_map(|value| pieces::random_pieces(value))
                 .map(str::to_owned),
         );
-        found.extend(pieces);
+        let starts = Vec::from_iter(found.iter().filter_map(|value| cut_off::marked_start(value)));
+        found.extend(pieces.into_iter().chain(starts));
         found.retain(|value| value.len() >= MIN_LENGTH);
         let public = Self::new(found.clone()).within(public).values;
         // Commands and errors quote JSON, and JSON within JSON.
@@ -133,7 +134,7 @@ impl Credentials {
 
     /// Masks a text that repeats one of these credentials, and leaves any other as it is.
     pub fn mask_repeats(&self, text: &mut String) {
-        if self.matches(text).next().is_some() {
+        if self.matches(text).next().is_some() || !cut_off::find(text, &self.values).is_empty() {
             *text = self.mask(text);
         }
     }
@@ -141,7 +142,10 @@ impl Credentials {
     /// Returns the credentials that occur in a text.
     #[must_use]
     pub fn within(&self, text: &str) -> Self {
-        let found: BTreeSet<_> = self.matches(text).map(|range| &text[range]).collect();
+        let mut found: BTreeSet<_> = self.matches(text).map(|range| &text[range]).collect();
+        for (_, start) in cut_off::find(text, &self.values) {
+            found.insert(start.as_str());
+        }
         Self::new(found.into_iter().map(str::to_owned).collect())
     }
 
@@ -174,6 +178,7 @@ impl Credentials {
             }
             ranges.push(range);
         }
+        ranges.extend(cut_off::find(text, &self.values).into_iter().map(|(range, _)| range));
         ranges
     }
 

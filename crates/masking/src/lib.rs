@@ -3,12 +3,15 @@
 
 #![forbid(unsafe_code)]
 
+mod arguments;
 mod assignments;
 mod continuations;
 mod credentials;
+mod cut_off;
 mod errors;
 mod escapes;
 mod files;
+mod literals;
 mod manifests;
 mod markup;
 mod names;
@@ -18,6 +21,7 @@ mod personal;
 mod pieces;
 mod policy;
 mod private_keys;
+mod requests;
 mod source;
 mod tokens;
 mod unmasked;

@@ -120,6 +120,8 @@ pub(crate) fn without_colors(text: &str) -> Cow<'_, str> {
 pub(crate) fn mask_shapes(text: &str) -> Cow<'_, str> {
     // Keys come first, because the others would mask only the start of `token=-----BEGIN …`.
     let mut masked = crate::private_keys::mask(text).map_or(Cow::Borrowed(text), Cow::Owned);
+    // The shapes would mask the bracket of a list that continues on the next line.
+    masked = crate::requests::mask(&masked).map_or(masked, Cow::Owned);
     for index in &SET.matches(text) {
         let shown = REGEXES[index].replace_all(&masked, "${keep}***${rest}");
         masked = shown.into_owned().into();
@@ -127,5 +129,6 @@ pub(crate) fn mask_shapes(text: &str) -> Cow<'_, str> {
     let masked = crate::markup::mask(&masked).map_or(masked, Cow::Owned);
     let masked = crate::assignments::mask(&masked).map_or(masked, Cow::Owned);
     let masked = crate::pairs::mask(&masked).map_or(masked, Cow::Owned);
+    let masked = crate::arguments::mask(&masked).map_or(masked, Cow::Owned);
     crate::continuations::mask(&masked).map_or(masked, Cow::Owned)
 }

@@ -69,11 +69,13 @@ pub(crate) fn is_password(value: &str) -> bool {
 /// Recognizes random bytes in hexadecimal or Base64.
 pub(crate) fn has_token(value: &str) -> bool {
     let mut parts = value.split(|c: char| !c.is_ascii_alphanumeric());
-    parts.any(|part| {
-        let pairs = part.as_bytes().windows(2);
-        let alternations = pairs.filter(|pair| pair[0].is_ascii_digit() != pair[1].is_ascii_digit());
-        part.len() >= MIN_TOKEN_LENGTH && alternations.count() >= MIN_TOKEN_ALTERNATIONS
-    })
+    parts.any(|part| part.len() >= MIN_TOKEN_LENGTH && alternations(part) >= MIN_TOKEN_ALTERNATIONS)
+}
+
+/// Counts the changes between digits and other characters.
+pub(crate) fn alternations(value: &str) -> usize {
+    let changes = |pair: &&[u8]| pair[0].is_ascii_digit() != pair[1].is_ascii_digit();
+    value.as_bytes().windows(2).filter(changes).count()
 }
 
 fn is_uuid(value: &str) -> bool {

@@ -24,6 +24,8 @@ pub struct Facts {
     pub fixes: Vec<Fix>,
     /// The fix that has not started yet. Only an investigation sends this and the next members.
     pub waiting: Option<Fix>,
+    /// The fixes could not be read, so one can wait although `waiting` is None.
+    pub is_waiting_unknown: bool,
     pub prepared: Vec<Choice>,
     /// One line for each other workload of the namespace.
     pub workloads: Vec<String>,

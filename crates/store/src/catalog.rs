@@ -29,6 +29,7 @@ mod writer;
 pub use context::Context;
 pub use feed::{RowChange, Since};
 pub use incidents::{IncidentRow, Incidents, OwnedIncident};
+pub use room::{Claim, CommentPart, CommentRefusal};
 pub use row::{Mark, Projection, Row, RowKey};
 pub use select::{Page, Selection};
 pub use snapshot::Snapshot;

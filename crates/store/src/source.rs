@@ -15,7 +15,7 @@ pub use sync_state::{SyncState, UnavailableReason};
 use opsdeck_api::Phrase;
 use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_resources::{Address, Change, Invalid, Kind, manifest::Rejection};
+use opsdeck_resources::{Address, Change, Invalid, Kind, Object, manifest::Rejection};
 use serde_json::{Map, Value};
 use std::{future::Future, pin::Pin};
 use update::CatalogUpdate;
@@ -116,6 +116,7 @@ impl From<Rejection> for WriteError {
 }
 
 pub type WriteFuture<'a> = Pin<Box<dyn Future<Output = Result<Value, WriteError>> + Send + 'a>>;
+pub type ReadFuture<'a> = Pin<Box<dyn Future<Output = Result<Object, WriteError>> + Send + 'a>>;
 pub type CommitFuture<'a> = Pin<Box<dyn Future<Output = Result<Committed, WriteError>> + Send + 'a>>;
 
 pub trait Source: Send + Sync {
@@ -131,6 +132,11 @@ pub trait Source: Send + Sync {
     /// The embedded store writes all changes or none. A cluster has no transactions: only the first
     /// change is written, and the others are returned to the caller.
     fn commit(&self, batch: Batch) -> CommitFuture<'_>;
+
+    /// Reads an object for which the catalog has no room.
+    fn read(&self, address: Address) -> ReadFuture<'_> {
+        Box::pin(std::future::ready(Err(WriteError::KindUnavailable(address.kind))))
+    }
 
     /// Returns the journal that completes interrupted batches. Transactions need none.
     fn journal(&self) -> Option<&kubernetes::Journal> {

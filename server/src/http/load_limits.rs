@@ -3,7 +3,7 @@
 use super::shares::{Share, Shares};
 use crate::auth::authentication::{AuthResult, Caller};
 use axum::{body::HttpBody as _, response::Response};
-use opsdeck_api::{Role, access::Scope};
+use opsdeck_api::{Role, access::Grants};
 use opsdeck_resources::limits::JsonShape;
 use std::{
     collections::HashMap,
@@ -101,8 +101,8 @@ pub(crate) struct KeyPermits {
     by_key: Mutex<HashMap<String, Arc<Semaphore>>>,
 }
 
-/// The callers that have the same namespaces. Each caller with a cluster-wide role is a team of its
-/// own.
+/// The callers whose grants name the same namespaces, also if they may read or comment everywhere.
+/// Each other caller with a cluster-wide role is a team of its own.
 #[derive(Debug, Eq, PartialEq)]
 pub(crate) struct Team(String);
 
@@ -180,13 +180,15 @@ impl LoadLimits {
 
 impl Team {
     pub(crate) fn of(caller: &Caller) -> Self {
-        Self::new(caller.grants.scope(Role::Viewer), &caller.id)
+        Self::new(&caller.grants, &caller.id)
     }
 
-    fn new(scope: Scope, caller_id: &str) -> Self {
-        let Scope::Namespaces(mut patterns) = scope else {
+    fn new(grants: &Grants, caller_id: &str) -> Self {
+        let reading = grants.0.iter().filter(|grant| grant.role.includes(Role::Viewer));
+        let mut patterns = Vec::from_iter(reading.flat_map(|grant| grant.namespaces.clone().unwrap_or_default()));
+        if grants.allows(Role::Operator, "") || (patterns.is_empty() && grants.allows(Role::Viewer, "")) {
             return Self(format!("caller:{caller_id}"));
-        };
+        }
         patterns.sort();
         patterns.dedup();
         Self(format!("namespaces:{}", patterns.join(",")))
@@ -276,20 +278,26 @@ impl KeyPermits {
 
 #[cfg(test)]
 mod tests {
-    use super::{KeyPermits, LoadLimits, Scope, Team, Threads};
+    use super::{Grants, KeyPermits, LoadLimits, Role, Team, Threads};
+    use opsdeck_api::access::Grant;
+
+    fn operator_in(namespaces: &[&str]) -> Grants {
+        let (role, namespaces) = (
+            Role::Operator,
+            Some(namespaces.iter().map(|&name| name.into()).collect()),
+        );
+        Grants(vec![Grant { role, namespaces }])
+    }
 
     fn team(namespaces: &[&str]) -> Team {
-        Team::new(
-            Scope::Namespaces(namespaces.iter().map(|&name| name.into()).collect()),
-            "key",
-        )
+        Team::new(&operator_in(namespaces), "key")
     }
 
     #[test]
     fn further_key_gets_no_further_share() {
-        let other_key = Team::new(Scope::Namespaces(vec!["b".into(), "a".into(), "b".into()]), "other");
-        assert_eq!(team(&["a", "b"]), other_key);
-        assert_ne!(Team::new(Scope::Cluster, "ana"), Team::new(Scope::Cluster, "ben"));
+        assert_eq!(team(&["a", "b"]), Team::new(&operator_in(&["b", "a", "b"]), "other"));
+        let viewer = Grants::cluster_wide(Role::Viewer);
+        assert_ne!(Team::new(&viewer, "ana"), Team::new(&viewer, "ben"));
     }
 
     #[tokio::test(start_paused = true)]

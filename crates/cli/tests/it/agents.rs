@@ -1,5 +1,6 @@
 //! The MCP server: access to `/mcp`, and the tools that read.
 
+mod busy_api;
 mod fixes;
 mod isolation;
 pub(crate) mod logs;

@@ -19,6 +19,7 @@ pages:
       | Incidents in a bulk action | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
       | Approvals in a bulk request | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
       | Characters in a comment or reason | {server/src/rest/json.rs::MAX_TEXT_CHARS} |
+      | Comments of one author in one namespace | A sixteenth of the [memory for stored objects](../how-to/operations.md#memory). Further ones get 409. |
       | Characters in a post-mortem field | {crates/domain/src/postmortem/editing.rs::MAX_CHARS} |
       | Timeout for each check of `opsdeck doctor` | {server/src/rest/routes/doctor.rs::PART_TIMEOUT} |
       | Longest `Retry-After` that Opsdeck honors | {crates/outgoing/src/pacing.rs::MAX_DEFAULT_PAUSE}, or {crates/outgoing/src/pacing.rs::MAX_PAUSE} for a channel or a Git server |

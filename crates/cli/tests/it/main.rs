@@ -18,6 +18,7 @@ mod clusters;
 mod code_error;
 mod code_fix_command;
 mod command_line;
+mod comment_room;
 mod compatibility;
 mod config_convert;
 mod contract;

@@ -1,9 +1,12 @@
 //! The commands that work against a server process.
 
-use opsdeck_testkit::process::ServerProcess;
+use axum::{Json, Router};
+use http::{StatusCode, Uri};
+use opsdeck_testkit::{client, process::ServerProcess};
 use serde_json::{Value, json};
 use std::{fs, process::Command};
 use tempfile::TempDir;
+use tokio::{net::TcpListener, task::spawn_blocking};
 
 const OPSDECK: &str = env!("CARGO_BIN_EXE_opsdeck");
 const KEYS: &str = "
@@ -121,6 +124,52 @@ impl Site {
     fn json(&self, key: &str, line: &str) -> Value {
         serde_json::from_str(&self.run(key, &format!("{line} -o json"), 0)[0]).unwrap()
     }
+}
+
+/// Returns the URL of a proxy that refuses the paths with an ending, and reads the others as `mira`.
+async fn refusing_proxy(site: &Site, ending: &'static str, status: StatusCode, reason: &'static str) -> String {
+    let (listener, server) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), site.server.address);
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let forward = move |uri: Uri| async move {
+        if uri.path().ends_with(ending) {
+            let error = json!({
+                "apiVersion": "v1", "kind": "Error", "error": "", "code": status.as_u16(), "reason": reason,
+                "message": "the server is busy", "requestId": "1",
+            });
+            return (status, Json(error));
+        }
+        let send = move || client::send(server, "GET", &uri.to_string(), &[("x-api-key", "mira")], "");
+        (StatusCode::OK, Json(spawn_blocking(send).await.unwrap().unwrap().body))
+    };
+    tokio::spawn(axum::serve(listener, Router::new().fallback(forward)).into_future());
+    url
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn busy_server_is_no_empty_result() {
+    let site = Site::start().await;
+    for (line, ending) in [
+        ("show 7", "/investigations"),
+        ("show 7", "/why"),
+        ("show 7", "/code-fixes"),
+        ("show checkout", "/workloads"),
+        ("incidents", "/approvals"),
+    ] {
+        for (status, reason) in [
+            (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
+            (StatusCode::SERVICE_UNAVAILABLE, "unavailable"),
+        ] {
+            let url = refusing_proxy(&site, ending, status, reason).await;
+            site.assert_prints("mira", &format!("{line} --server {url}"), 2, "the server is busy");
+        }
+    }
+    let url = refusing_proxy(&site, "/approvals", StatusCode::SERVICE_UNAVAILABLE, "kind_unavailable").await;
+    site.assert_prints(
+        "mira",
+        &format!("incidents --server {url}"),
+        0,
+        "waiting fixes are not shown",
+    );
 }
 
 #[tokio::test]

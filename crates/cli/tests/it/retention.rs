@@ -1,5 +1,6 @@
 //! Retention: the command `opsdeck prune`, and the controller in a server.
 
+mod ignored;
 mod runs;
 mod warnings;
 

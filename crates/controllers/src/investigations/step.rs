@@ -35,7 +35,8 @@ pub async fn facts(backend: &dyn Backend, issue: &Issue, catalog: &Catalog, prep
     let facts = explanations::facts(issue, catalog);
     let around = Surroundings::read(backend, [issue.namespace(), issue.name()], &facts.resource).await;
     Facts {
-        waiting: around.waiting,
+        is_waiting_unknown: around.waiting.is_err(),
+        waiting: around.waiting.unwrap_or_default(),
         workloads: around.workloads,
         incidents: around.incidents,
         has_source_code: backend.has_source_code(issue.namespace()),

@@ -4,20 +4,24 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::retention::Usage;
 use opsdeck_domain::{
     maintenance::retention::{
-        self, Decision, KINDS, Objects, Periods,
+        self, Decision, KINDS, Objects, Outline, Periods,
         usage::{SAMPLE_SIZE, estimate},
     },
     notifications::reminder::{Policies, Scoped},
 };
 use opsdeck_resources::{
-    AIInsight, Address, Anomaly, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan,
+    AIInsight, Address, Anomaly, ApprovalRequest, AuditEvent, Issue, Kind, Object, PostMortem, RemediationPlan,
 };
 use opsdeck_store::{
-    catalog::{Indexed, Selection, Snapshot},
+    catalog::{Claim, Indexed, Selection, Snapshot},
     fixes::of_incident,
     source::{SyncState, UnavailableReason},
 };
 use serde::Serialize;
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 /// The kinds that are never deleted, but can keep an incident.
 const OTHER_INPUTS: [Kind; 4] = [
@@ -51,15 +55,44 @@ pub fn readiness(sync_state: impl Fn(Kind) -> SyncState) -> Readiness {
     kinds.map(of_kind).fold(Readiness::Ready, Ord::max)
 }
 
+/// Decides about the objects of the catalog. An incident with ignored objects stays.
 pub fn decide(periods: Periods, snapshot: &Snapshot, now: Timestamp) -> Decision {
+    decide_with(periods, snapshot, &snapshot.unmet_claims(), &[], now)
+}
+
+/// Like [`decide`], with those of the ignored objects that were `read` from their store.
+pub(super) fn decide_with(
+    periods: Periods,
+    snapshot: &Snapshot,
+    ignored: &BTreeMap<Address, Claim>,
+    read: &[Object],
+    now: Timestamp,
+) -> Decision {
+    fn all<'a, K: Indexed>(snapshot: &'a Snapshot, read: &'a [Object]) -> Vec<&'a K> {
+        // An object can have lost its room after the snapshot was taken.
+        let read = read.iter().filter_map(K::of).map(|object| &**object);
+        let mut all = Vec::from_iter(read.filter(|it| snapshot.get::<K>(it.namespace(), it.name()).is_none()));
+        let needs_sorting = !all.is_empty();
+        all.extend(snapshot.objects::<K>());
+        if needs_sorting {
+            all.sort_by_key(|object| Reverse(object.created()));
+        }
+        all
+    }
+    let addresses = BTreeSet::from_iter(read.iter().map(Object::address));
+    let unread = ignored.iter().filter(|(address, _)| !addresses.contains(*address));
+    let outline = |address: &Address, claim: &Claim| claim.outline.clone().or_else(|| Outline::of_unreadable(address));
     let objects = Objects {
-        issues: snapshot.objects().collect(),
-        plans: snapshot.objects().collect(),
-        requests: snapshot.objects().collect(),
-        insights: snapshot.objects().collect(),
-        anomalies: snapshot.objects().collect(),
-        postmortems: snapshot.objects().collect(),
-        audit_events: snapshot.objects().collect(),
+        issues: all(snapshot, read),
+        plans: all(snapshot, read),
+        requests: all(snapshot, read),
+        insights: all(snapshot, read),
+        anomalies: all(snapshot, read),
+        postmortems: all(snapshot, read),
+        audit_events: all(snapshot, read),
+        ignored: unread
+            .filter_map(|(at, claim)| Some((at, outline(at, claim)?)))
+            .collect(),
         objectives: snapshot.objects().collect(),
         policies: Policies {
             escalations: policies(snapshot),

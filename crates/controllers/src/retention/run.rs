@@ -14,7 +14,7 @@ use tokio::time::sleep;
 const PAUSE: Duration = Duration::from_millis(20);
 /// A run ends after this many objects, so that its decision is recent and its audit event is soon
 /// written.
-const MAX_OBJECTS: usize = 1000;
+pub(super) const MAX_OBJECTS: usize = 1000;
 
 #[derive(Debug)]
 pub struct Run<'a> {

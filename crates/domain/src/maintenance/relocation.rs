@@ -3,18 +3,17 @@
 
 use crate::{
     access::tenancy,
-    formats::duration::later,
     incidents::record::{
         ending::Ending,
         origin::{self, MOVED_FROM},
         status::{self, is_open},
     },
     maintenance::restore::{self, Item},
-    storage::{planned_write::PlannedWrite, stored::keys},
+    storage::planned_write::PlannedWrite,
 };
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use opsdeck_api::phrase;
-use opsdeck_resources::{Address, AuditEvent, Issue, Typed, Verb, moment};
+use opsdeck_resources::{Address, AuditEvent, Issue, Typed, Verb};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -56,10 +55,7 @@ pub fn copy_event(event: &AuditEvent, own_namespace: &str) -> (Address, Verb) {
 
 /// Returns the write that closes the original. Opsdeck may not be allowed to delete it.
 pub fn close(issue: &Issue, own_namespace: &str, now: Timestamp) -> PlannedWrite {
-    let mut removed: Map<_, _> = records(issue).map(|(key, _)| (key.clone(), Value::Null)).collect();
-    // After a rollback, the earlier release would otherwise resolve the page of the moved incident.
-    let after_end = later(now, SignedDuration::from_secs(1));
-    removed.insert(keys::IMPORTED_AT.into(), moment::format(after_end).into());
+    let removed: Map<_, _> = records(issue).map(|(key, _)| (key.clone(), Value::Null)).collect();
     let text = phrase!("continues as {}", format!("{own_namespace}/{}", issue.name()));
     status::resolved(issue, Ending::Superseded, text, now).with_annotations(removed.into())
 }

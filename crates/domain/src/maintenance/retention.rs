@@ -7,6 +7,7 @@ mod events;
 pub mod forecast;
 mod incident;
 mod needs;
+mod outline;
 #[cfg(test)]
 mod tests;
 pub mod usage;
@@ -14,6 +15,7 @@ pub mod usage;
 pub use events::run_event;
 pub use incident::{is_open_plan, is_open_request};
 pub use needs::Reason;
+pub use outline::Outline;
 
 use crate::{
     fixes::takeover::ISSUE_FINALIZER, formats::duration, notifications::reminder::Policies,
@@ -63,6 +65,8 @@ pub struct Objects<'a> {
     pub audit_events: Vec<&'a AuditEvent>,
     pub objectives: Vec<&'a ServiceLevelObjective>,
     pub policies: Policies,
+    /// The objects for which the memory has no room, in any order.
+    pub ignored: Vec<(&'a Address, Outline)>,
 }
 
 #[derive(Debug, Default)]
@@ -71,6 +75,8 @@ pub struct Decision {
     pub due: Vec<Removal>,
     /// The closed incidents that stay although their period has passed.
     pub kept: Vec<(ClosedIncident, Reason)>,
+    /// The ignored objects that can be due. A decision needs all objects of a group.
+    pub unread: Vec<Vec<Address>>,
 }
 
 #[derive(Debug)]
@@ -132,6 +138,13 @@ pub fn decide(periods: Periods, objects: &Objects<'_>, now: Timestamp) -> Decisi
         let mut old: Vec<_> = ended.filter(|(ended_at, _)| *ended_at < cutoff).collect();
         old.sort_by_key(|(ended_at, _)| *ended_at);
         for (ended_at, incident) in old {
+            if !incident.ignored.is_empty() {
+                if !incident.is_open() {
+                    let addresses = incident.ignored.iter().map(|&(address, _)| address.clone());
+                    decision.unread.push(addresses.collect());
+                }
+                continue;
+            }
             match (needs.reason(incident), incident.describe(ended_at)) {
                 (Some(reason), closed) => decision.kept.extend(closed.map(|closed| (closed, reason))),
                 (None, closed) => decision.due.push(Removal {
@@ -143,6 +156,11 @@ pub fn decide(periods: Periods, objects: &Objects<'_>, now: Timestamp) -> Decisi
     }
     if let Some(cutoff) = periods.audit_events.map(cutoff) {
         (decision.due).extend(events::due(&objects.audit_events, &incidents, cutoff, now));
+        for (address, outline) in &objects.ignored {
+            if address.kind == Kind::AuditEvent && outline.time.is_some_and(|time| time < cutoff) {
+                decision.unread.push(vec![Address::clone(address)]);
+            }
+        }
     }
     decision.due.retain(|removal| !removal.changes.is_empty());
     decision

@@ -12,6 +12,7 @@ mod pieces;
 mod policy;
 mod private_keys;
 mod source;
+mod stack_traces;
 mod tokens;
 mod unmasked;
 mod variables;

@@ -18,7 +18,7 @@ const PAGE_SIZE: u64 = 40;
 #[derive(Debug)]
 pub struct Surroundings {
     /// The fix that has not started yet, without the remarks of models.
-    pub waiting: Option<Fix>,
+    pub waiting: Result<Option<Fix>>,
     pub workloads: Vec<String>,
     pub incidents: Vec<String>,
 }
@@ -45,14 +45,15 @@ impl Surroundings {
     }
 }
 
-async fn waiting(client: Client<'_>, namespace: &str, incident: &str) -> Option<Fix> {
+async fn waiting(client: Client<'_>, namespace: &str, incident: &str) -> Result<Option<Fix>> {
     use FixState::{Approved, Suggested, WaitingForApproval, WaitingForMerge};
-    let target = Object::incident(namespace, incident).ok()?.target("/fixes");
-    let fixes: IncidentFixes = client.spec(&target).await.ok()?;
+    let target = Object::incident(namespace, incident)?.target("/fixes");
+    let fixes: IncidentFixes = client.spec(&target).await?;
     let waits = |fix: &Fix| matches!(fix.state, Approved | Suggested | WaitingForApproval | WaitingForMerge);
-    let mut fix = fixes.items.into_iter().find(waits)?;
-    fix.remarks.retain(|remark| remark.model.is_none());
-    Some(fix)
+    Ok(fixes.items.into_iter().find(waits).map(|mut fix| {
+        fix.remarks.retain(|remark| remark.model.is_none());
+        fix
+    }))
 }
 
 async fn workloads(client: Client<'_>, query: Query, own: &ResourceRef) -> Result<Vec<String>> {

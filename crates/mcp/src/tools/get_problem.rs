@@ -142,8 +142,7 @@ impl Tool for GetProblem {
         let incident: IncidentItem = client.spec(&object.target("")).await?;
         let diagnosis: IncidentDiagnosis = client.spec(&object.target("/diagnosis")).await?;
         let fixes: IncidentFixes = client.spec(&object.target("/fixes")).await?;
-        // An older server lacks the route. An objection also comes with its fix.
-        let runs: IncidentInvestigations = client.spec(&object.target("/investigations")).await.unwrap_or_default();
+        let runs: IncidentInvestigations = client.spec(&object.target("/investigations")).await?;
         let model_finding = runs.leading(&fixes.items).and_then(|run| {
             let page = format!("{}/investigations?run={}", object.page(), run.name);
             FindingSummary::new(&run, client.backend.url(&page))

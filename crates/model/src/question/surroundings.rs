@@ -26,6 +26,9 @@ pub(super) fn with_incident(facts: &Facts) -> String {
 
 /// Also states that no fix waits, so that a model learns of a withdrawal.
 pub(crate) fn waiting_fix(facts: &Facts) -> String {
+    if facts.is_waiting_unknown {
+        return "The waiting fix: unknown, because the fixes could not be read".into();
+    }
     let Some(fix) = &facts.waiting else {
         return "The waiting fix: none".into();
     };

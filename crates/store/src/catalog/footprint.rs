@@ -13,7 +13,7 @@ use serde_json::Value;
 
 /// The row itself, and its entries in the indexes of names, dependencies and claimed room, and in
 /// the forms of its block.
-const ROW_BYTES: usize = 1216;
+const ROW_BYTES: usize = 1344;
 /// The entry of a row for one filter value, and its part of that value's bitmap.
 const FILTER_VALUE_BYTES: usize = 48;
 /// A `BTreeMap` allocates nodes for eleven entries. JSON does not tell a map from a struct, but no

@@ -3,8 +3,14 @@
 //! The largest kind of the largest namespace gives way. So many objects of one kind displace
 //! neither a policy nor the next incident.
 
+mod comments;
+
+pub use comments::{CommentPart, CommentRefusal};
+
 use super::{Catalog, Snapshot, lock};
+use comments::Comments;
 use jiff::Timestamp;
+use opsdeck_domain::maintenance::retention::Outline;
 use opsdeck_resources::{Address, Kind};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,11 +18,24 @@ use std::collections::{BTreeMap, BTreeSet};
 const LARGE_OWN_BYTES: usize = 384 << 10;
 /// The objects get half of the memory. The rest is for the cluster's state and for requests.
 const MEMORY_DIVISOR: usize = 2;
+/// Ignored objects are read again if they leave this part of the room free. In a full room, the next
+/// write would displace them again.
+const SPARE_DIVISOR: usize = 10;
+const PAGING_KINDS: [Kind; 3] = [Kind::EscalationPolicy, Kind::IncidentSLA, Kind::NotificationPolicy];
 
 /// The lowest gives way first: whether the object is an open incident, and its creation.
 type Rank = (bool, Option<Timestamp>);
 /// The bytes and the objects of one kind in one namespace.
 type Share = (usize, BTreeSet<(Rank, Address)>);
+
+/// The memory that an object asks for, and the facts that are kept if it loses its room.
+#[derive(Clone, Debug, Default)]
+pub struct Claim {
+    /// 0 for an object that is too large to be measured.
+    pub bytes: usize,
+    pub rank: Rank,
+    pub outline: Option<Outline>,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Room {
@@ -24,36 +43,67 @@ pub(super) struct Room {
     /// The process has no limit, and `max_bytes` only bounds what a cluster can make it read.
     is_assumed: bool,
     bytes: usize,
-    kept: BTreeMap<Address, (usize, Rank)>,
+    kept: BTreeMap<Address, Claim>,
     shares: BTreeMap<String, BTreeMap<Kind, Share>>,
-    set_aside: BTreeSet<Address>,
+    set_aside: BTreeMap<Address, Claim>,
+    set_aside_bytes: usize,
+    /// The objects that were set aside when their kind began to be listed again.
+    relisted: BTreeMap<Address, Claim>,
+    comments: Comments,
 }
 
 impl Room {
-    fn release(&mut self, at: &Address) -> Option<()> {
-        self.set_aside.remove(at);
-        let ((bytes, rank), kinds) = (self.kept.remove(at)?, self.shares.get_mut(&at.namespace)?);
+    fn keep(&mut self, at: &Address, claim: Claim) {
+        let kinds = self.shares.entry(at.namespace.clone()).or_default();
+        let share = kinds.entry(at.kind).or_default();
+        share.1.insert((claim.rank, at.clone()));
+        share.0 += claim.bytes;
+        self.bytes += claim.bytes;
+        self.kept.insert(at.clone(), claim);
+    }
+
+    /// Frees the room of an object, and returns its claim.
+    fn take(&mut self, at: &Address) -> Option<Claim> {
+        let (claim, kinds) = (self.kept.remove(at)?, self.shares.get_mut(&at.namespace)?);
         let share = kinds.get_mut(&at.kind)?;
-        share.1.remove(&(rank, at.clone()));
-        (share.0, self.bytes) = (share.0 - bytes, self.bytes - bytes);
-        kinds
-            .values()
-            .all(|it| it.0 == 0)
-            .then(|| drop(self.shares.remove(&at.namespace)))
+        share.1.remove(&(claim.rank, at.clone()));
+        share.0 -= claim.bytes;
+        self.bytes -= claim.bytes;
+        if kinds.values().all(|it| it.0 == 0) {
+            self.shares.remove(&at.namespace);
+        }
+        self.comments.unload(at, claim.rank);
+        Some(claim)
+    }
+
+    fn release(&mut self, at: &Address) {
+        self.take(at);
+        self.comments.forget(at);
+        self.set_aside_bytes -= self.set_aside.remove(at).map_or(0, |claim| claim.bytes);
     }
 
     fn set_aside(&mut self, object: &Address) {
-        self.release(object);
-        self.set_aside.insert(object.clone());
+        let claim = self.take(object).unwrap_or_default();
+        self.set_aside_bytes += claim.bytes;
+        self.set_aside.insert(object.clone(), claim);
         if self.set_aside.len().is_power_of_two() {
             tracing::warn!(%object, total = self.set_aside.len(), "no memory for an object; shorten or delete it");
         }
     }
 
     fn excess(&self) -> Option<Address> {
-        self.max_bytes.filter(|max| self.bytes > *max)?;
+        if self.bytes <= self.max_bytes? {
+            return None;
+        }
         let kinds = (self.shares.values()).max_by_key(|kinds| kinds.values().map(|it| it.0).sum::<usize>())?;
-        Some(kinds.values().max_by_key(|it| it.0)?.1.first()?.1.clone())
+        let ((is_open, _), object) = kinds.values().max_by_key(|it| it.0)?.1.first()?;
+        // Comments can have filled the room, or made this namespace the largest.
+        if (*is_open || PAGING_KINDS.contains(&object.kind))
+            && let Some(event) = self.comments.oldest_event()
+        {
+            return Some(event.clone());
+        }
+        Some(object.clone())
     }
 }
 
@@ -79,26 +129,31 @@ impl Catalog {
         room.max_bytes.is_some() && !room.is_assumed
     }
 
-    /// Notes the memory of an arriving object, or 0 for a deleted one. Returns the objects that
-    /// lose their room, which can include the arriving one.
-    pub fn claim_room(&self, at: &Address, bytes: usize, rank: Rank) -> Vec<Address> {
+    /// Notes the memory of an arriving object. Returns the objects that lose their room, which can
+    /// include the arriving one.
+    pub fn claim_room(&self, at: &Address, mut claim: Claim, comments: CommentPart) -> Vec<Address> {
         let snapshot = self.snapshot();
         let mut room = lock(&snapshot.tables.hidden.room);
         room.release(at);
-        let is_always_read = match at.kind {
-            // The only ConfigMap of a namespace in the catalog is its cost ledger.
-            Kind::ConfigMap => true,
-            _ => bytes < LARGE_OWN_BYTES && at.namespace == snapshot.own_namespace(),
-        };
-        if bytes == 0 || is_always_read {
+        let is_own = at.namespace == snapshot.own_namespace();
+        // The only ConfigMap of a namespace in the catalog is its cost ledger.
+        let mut is_always_read = at.kind == Kind::ConfigMap;
+        match comments {
+            CommentPart::Event { author } => room.comments.add_event(at, author, &claim),
+            CommentPart::OfOpenIncident { bytes } => {
+                let max_bytes = room.max_bytes.unwrap_or(usize::MAX);
+                // No tenant writes in Opsdeck's namespace, so the shares of the authors bound these.
+                if is_own || room.comments.exempt(at, bytes, max_bytes) {
+                    claim.bytes = claim.bytes.saturating_sub(bytes).max(1);
+                }
+                is_always_read |= is_own && claim.bytes < LARGE_OWN_BYTES;
+            }
+            CommentPart::None => is_always_read |= is_own && claim.bytes < LARGE_OWN_BYTES,
+        }
+        if is_always_read {
             return Vec::new();
         }
-        let kinds = room.shares.entry(at.namespace.clone());
-        let share = kinds.or_default().entry(at.kind).or_default();
-        share.1.insert((rank, at.clone()));
-        share.0 += bytes;
-        room.bytes += bytes;
-        room.kept.insert(at.clone(), (bytes, rank));
+        room.keep(at, claim);
         let mut excess = Vec::new();
         while let Some(object) = room.excess() {
             room.set_aside(&object);
@@ -108,8 +163,14 @@ impl Catalog {
         excess
     }
 
+    /// Frees the room of a deleted object.
+    pub fn release_room_of(&self, at: &Address) {
+        lock(&self.snapshot().tables.hidden.room).release(at);
+    }
+
     /// Notes an object that is too large to be read, whatever room is left.
     pub(crate) fn set_aside(&self, at: &Address) {
+        self.release_room_of(at);
         lock(&self.snapshot().tables.hidden.room).set_aside(at);
         self.set_hidden(at, true);
     }
@@ -119,18 +180,40 @@ impl Catalog {
         let snapshot = self.snapshot();
         let room = lock(&snapshot.tables.hidden.room);
         if !room.set_aside.is_empty() {
-            objects.retain(|at, object| object.is_none() || !room.set_aside.contains(at));
+            objects.retain(|at, object| object.is_none() || !room.set_aside.contains_key(at));
         }
     }
 
     /// Frees the room of a kind that is listed again, in one namespace or in all.
     pub(crate) fn release_room(&self, kind: Kind, namespace: Option<&str>) {
-        let is_listed = |at: &&Address| at.kind == kind && namespace.is_none_or(|name| name == at.namespace);
         let snapshot = self.snapshot();
         let mut room = lock(&snapshot.tables.hidden.room);
-        for at in Vec::from_iter(room.kept.keys().chain(&room.set_aside).filter(is_listed).cloned()) {
+        let all = room.kept.keys().chain(room.set_aside.keys());
+        for at in Vec::from_iter(all.filter(|at| is_listed(at, kind, namespace)).cloned()) {
+            if let Some(claim) = room.set_aside.get(&at).cloned() {
+                room.relisted.insert(at.clone(), claim);
+            }
             room.release(&at);
         }
+    }
+
+    /// Notes that the catalog has the result of the list that [`Self::release_room`] has begun.
+    pub(crate) fn end_list(&self, kind: Kind, namespace: Option<&str>) {
+        let snapshot = self.snapshot();
+        let mut room = lock(&snapshot.tables.hidden.room);
+        room.relisted.retain(|at, _| !is_listed(at, kind, namespace));
+    }
+
+    /// Returns whether a kind should be listed again, because it has objects that are set aside, and
+    /// deletions have made room for all such objects.
+    pub(crate) fn has_regained_room(&self, kind: Kind, namespace: Option<&str>) -> bool {
+        let snapshot = self.snapshot();
+        let room = lock(&snapshot.tables.hidden.room);
+        let fits = |max: usize| room.bytes + room.set_aside_bytes <= max - max / SPARE_DIVISOR;
+        let mut waiting = room.set_aside.iter().filter(|(_, claim)| claim.bytes > 0);
+        room.set_aside_bytes > 0
+            && room.max_bytes.is_some_and(fits)
+            && waiting.any(|(at, _)| is_listed(at, kind, namespace))
     }
 }
 
@@ -143,6 +226,17 @@ impl Snapshot {
 
     /// Returns the objects of all namespaces that are set aside for the lack of memory.
     pub fn oversized(&self) -> BTreeSet<Address> {
-        lock(&self.tables.hidden.room).set_aside.clone()
+        lock(&self.tables.hidden.room).set_aside.keys().cloned().collect()
     }
+
+    /// Returns what is known about the stored objects that the catalog lacks for want of memory.
+    pub fn unmet_claims(&self) -> BTreeMap<Address, Claim> {
+        let room = lock(&self.tables.hidden.room);
+        let all = room.relisted.iter().chain(&room.set_aside);
+        all.map(|(at, claim)| (at.clone(), claim.clone())).collect()
+    }
+}
+
+fn is_listed(at: &Address, kind: Kind, namespace: Option<&str>) -> bool {
+    at.kind == kind && namespace.is_none_or(|name| name == at.namespace)
 }

@@ -13,14 +13,14 @@ use crate::{
     audit_log,
     catalog::Catalog,
     lock,
-    source::{Batch, CatalogUpdate, CommitFuture, Committed, Source, WriteError},
+    source::{Batch, CatalogUpdate, CommitFuture, Committed, ReadFuture, Source, WriteError},
 };
 use file::DatabaseFile;
 use jiff::Timestamp;
 use opsdeck_cluster::Clock;
 use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_resources::{AuditEvent, Change, Kind, Object, Typed as _, manifest};
+use opsdeck_resources::{Address, AuditEvent, Change, Kind, Object, Typed as _, manifest};
 use serde_json::Value;
 use std::{
     iter, mem,
@@ -198,6 +198,14 @@ impl Source for Embedded {
         })
     }
 
+    fn read(&self, address: Address) -> ReadFuture<'_> {
+        Box::pin(self.run(move |synced| {
+            let stored = lock(synced).store.transact(|transaction| transaction.get(&address))?;
+            let kind = address.kind;
+            Ok(Object::parse(kind, stored.ok_or(WriteError::NotFound(address))?)?)
+        }))
+    }
+
     fn issue_refusal(&self) -> Option<WriteOutage> {
         self.file.as_ref()?.outage()
     }
@@ -289,7 +297,7 @@ impl SyncedStore {
         }
     }
 
-    /// Reloads the catalog if another process has written to the file.
+    /// Reloads the catalog if another process has written to the file, or if ignored objects fit again.
     fn poll(&mut self) {
         if let Err(error) = self.reload_if_changed() {
             tracing::warn!(%error, "reading changes of other processes failed");
@@ -298,13 +306,15 @@ impl SyncedStore {
 
     fn reload_if_changed(&mut self) -> Result<(), StoreError> {
         let data_version = Some(self.store.data_version()?);
-        if data_version != self.data_version {
+        let has_regained_room = Kind::ALL.iter().any(|kind| self.catalog.has_regained_room(*kind, None));
+        if data_version != self.data_version || has_regained_room {
             for kind in Kind::ALL {
                 let mut listed = CatalogUpdate::default();
                 self.catalog.release_room(kind, None);
                 self.store
                     .for_each_object(kind, |object| self.admit(object, &mut listed))?;
                 self.catalog.reset(kind, listed.into_objects(), Timestamp::now());
+                self.catalog.end_list(kind, None);
             }
             self.data_version = data_version;
         }

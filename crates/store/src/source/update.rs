@@ -1,8 +1,8 @@
 //! Collects the changes of a source, and gives each object its room in the catalog.
 
-use crate::catalog::Catalog;
+use crate::catalog::{Catalog, Claim, CommentPart};
 use jiff::Timestamp;
-use opsdeck_domain::incidents::record::status::is_open;
+use opsdeck_domain::{incidents::record::status::is_open, maintenance::retention::Outline};
 use opsdeck_resources::{Address, Object};
 use std::collections::BTreeMap;
 
@@ -28,14 +28,22 @@ impl CatalogUpdate {
         let (snapshot, address) = (catalog.snapshot(), object.address());
         // Otherwise a kind that is listed again would be in memory twice.
         let object = snapshot.same_version(&object).unwrap_or(object);
-        let least = match object {
-            Object::Deployment(_) | Object::ReplicaSet(_) => json_bytes,
-            _ => json_bytes * MIN_BYTES_PER_JSON_BYTE,
+        let measure = |object: &Object, left_out: usize| {
+            let least = match object {
+                Object::Deployment(_) | Object::ReplicaSet(_) => json_bytes,
+                _ => json_bytes.saturating_sub(left_out) * MIN_BYTES_PER_JSON_BYTE,
+            };
+            snapshot.memory_of(object).max(least)
         };
-        let bytes = snapshot.memory_of(&object).max(least);
+        let bytes = measure(&object, 0);
         let is_open = matches!(&object, Object::Issue(issue) if is_open(issue));
         let created = object.meta().creation_timestamp.as_ref().map(|time| time.0);
-        let excess = catalog.claim_room(&address, bytes, (is_open, created));
+        let claim = Claim {
+            bytes,
+            rank: (is_open, created),
+            outline: Outline::of(&object),
+        };
+        let excess = catalog.claim_room(&address, claim, CommentPart::of(&object, bytes, measure));
         catalog.set_hidden(&address, excess.contains(&address));
         self.apply(object);
         if !excess.is_empty() {
@@ -47,7 +55,7 @@ impl CatalogUpdate {
 
     /// Deletes an object and frees its room. `is_hidden` says that the source still has the object.
     pub(super) fn release(&mut self, catalog: &Catalog, address: Address, is_hidden: bool) {
-        catalog.claim_room(&address, 0, (false, None));
+        catalog.release_room_of(&address);
         catalog.set_hidden(&address, is_hidden);
         self.delete(address);
     }

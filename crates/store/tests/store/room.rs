@@ -2,7 +2,10 @@
 
 use jiff::Timestamp;
 use opsdeck_resources::{Address, Kind, Runbook};
-use opsdeck_store::{catalog::Catalog, source::embedded::Embedded};
+use opsdeck_store::{
+    catalog::{Catalog, Claim, CommentPart},
+    source::embedded::Embedded,
+};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -17,7 +20,16 @@ fn catalog() -> Catalog {
 /// Adds a small object that was created in this second, and returns the displaced ones.
 fn add(catalog: &Catalog, kind: Kind, namespace: &str, second: i64, is_open: bool) -> Vec<Address> {
     let address = Address::new(kind, namespace, second.to_string());
-    catalog.claim_room(&address, 1 << 10, (is_open, Timestamp::from_second(second).ok()))
+    catalog.claim_room(&address, claim(1 << 10, second, is_open), CommentPart::None)
+}
+
+fn claim(bytes: usize, second: i64, is_open: bool) -> Claim {
+    let rank = (is_open, Timestamp::from_second(second).ok());
+    Claim {
+        bytes,
+        rank,
+        outline: None,
+    }
 }
 
 #[test]
@@ -41,7 +53,7 @@ fn closed_incident_gives_way_first() {
     }
     let issue = |name: &str| Address::new(Kind::Issue, "shop", name);
     assert_eq!(add(&catalog, Kind::Issue, "shop", 100, true), [issue("50")]);
-    catalog.claim_room(&issue("0"), 0, (false, None));
+    catalog.release_room_of(&issue("0"));
     assert_eq!(add(&catalog, Kind::Issue, "shop", 50, false), []);
     assert!(catalog.snapshot().oversized().is_empty());
     assert_eq!(catalog.snapshot().claimed_room(), Some((100 << 10, 100 << 10)));

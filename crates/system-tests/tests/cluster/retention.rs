@@ -1,19 +1,28 @@
 //! Retention with the permissions of `opsdeck rbac`, and the objects of the ChatCLI operator.
 
 use crate::{
-    catalog::issue,
+    catalog::{issue, new_catalog},
     leadership::operator_lease,
     objects::objects,
     rbac::{NAMESPACE, apply_manifests, apply_rbac},
     server::{TestResponse, TestServer},
     testbed::{ADMIN, TestCluster, wait_until},
+    watches::access,
 };
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::{Permissions, rbac_manifests};
-use opsdeck_domain::maintenance::retention::KINDS;
-use opsdeck_resources::{API_VERSION, Kind};
+use opsdeck_controllers::retention::{Run, decide_with_ignored};
+use opsdeck_domain::{
+    access::audit::Author,
+    maintenance::retention::{KINDS, MIN_PERIOD, Periods},
+};
+use opsdeck_resources::{API_VERSION, Address, Kind};
+use opsdeck_store::{
+    source::{Source as _, kubernetes::Kubernetes},
+    writer::Writer,
+};
 use serde_json::{Value, json};
-use std::process::Command;
+use std::{process::Command, sync::Arc};
 
 const LONG_AGO: &str = "2020-03-01T12:00:00Z";
 const KEEP: [&str; 4] = ["--keep-incidents", "90d", "--keep-audit-events", "90d"];
@@ -127,4 +136,47 @@ async fn retention_deletes_with_its_permissions_only() {
     );
     let postmortems = objects(&cluster.client(ADMIN).await, Kind::PostMortem, Some("shop"));
     assert_eq!(postmortems.get("pm-old").await.unwrap().metadata.owner_references, None);
+}
+
+#[ignore = "needs etcd and kube-apiserver"]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn retention_reaches_ignored_objects() {
+    let cluster = TestCluster::start().await;
+    cluster.install_crds(|_| true).await;
+    let event = |name: String, time: &str| {
+        let mut event = history().pop().unwrap();
+        (event["metadata"]["name"], event["spec"]["timestamp"]) = (name.into(), time.into());
+        event
+    };
+    // The first event gives way first, and is not due.
+    let recent = event("a".into(), &Timestamp::now().strftime("%FT%TZ").to_string());
+    let old = (0..60).map(|number| event(format!("old-{number}"), LONG_AGO));
+    cluster.create_objects([recent].into_iter().chain(old).collect()).await;
+    let catalog = new_catalog();
+    catalog.set_memory_limit(200 << 10);
+    let access = access(cluster.kubeconfig(ADMIN));
+    let source = Arc::new(Kubernetes::connect(&access, Vec::new(), catalog.clone()).await.unwrap());
+    wait_until("initial sync", async || source.has_synced()).await;
+    let recent = Address::new(Kind::AuditEvent, "shop", "a");
+    assert!(catalog.snapshot().oversized().contains(&recent));
+
+    let periods = Periods {
+        audit_events: Some(MIN_PERIOD),
+        incidents: None,
+    };
+    let decision = decide_with_ignored(periods, catalog.snapshot(), &*source, Timestamp::now());
+    let run = Run {
+        catalog: &catalog,
+        writer: &Writer::new(source.clone()),
+        periods,
+        actor: Author::Controller("retention").actor(),
+        namespace: "default",
+    };
+    let outcome = run.delete(decision.await.unwrap().due, Timestamp::now).await;
+    assert_eq!(outcome.deleted, [(Kind::AuditEvent, 60)].into(), "{outcome:?}");
+    wait_until("the recent event is read again", async || {
+        let snapshot = catalog.snapshot();
+        snapshot.oversized().is_empty() && snapshot.metadata(&recent).is_some()
+    })
+    .await;
 }

@@ -27,6 +27,7 @@ pub(crate) async fn get_incident_code(Path(name): Path<String>, request: ApiRequ
     let snapshot = request.snapshot();
     let incident = request.find_incident(&snapshot, &name)?.incident();
     let mut report = incident.report(snapshot.unredacted_insight_of(incident), &request.scope());
+    errors::mask_stored(&mut report, |namespace| request.app.credentials(namespace));
     errors::read_traces(&mut report);
     let log = report.main_error(&wire::resource(incident.subject()));
     let code = request.read_code(log.ok_or_else(|| Error::not_found(NO_TRACE))?, &report);

@@ -68,6 +68,7 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         let incident = request.find_incident(snapshot, &name)?.incident();
         let insight = snapshot.unredacted_insight_of(incident);
         let mut report = incident.report_with_logs(insight, &request.scope(), &request.scope_of_logs());
+        errors::mask_stored(&mut report, |namespace| request.app.credentials(namespace));
         errors::read_traces(&mut report);
         if let Some(observed) = request.app.observed() {
             errors::mark_deleted_pods(&mut report, &observed.cluster);

@@ -29,7 +29,7 @@ use opsdeck_domain::{
     shares::{self, AnyIncident},
 };
 use opsdeck_resources::{Address, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _};
-use opsdeck_store::catalog::{Selection, Snapshot, project};
+use opsdeck_store::catalog::{CommentRefusal, Selection, Snapshot, project};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 /// List incidents
@@ -228,7 +228,8 @@ pub(crate) async fn assign_incident(
 /// Comment on an incident
 ///
 /// An operator's comment is a note for the approvers of a fix, unless it is a status note. A
-/// commenter's comment never affects a fix. The agent role cannot comment.
+/// commenter's comment never affects a fix. The agent role cannot comment. The response is 409 if
+/// the comments of the caller have used up their share of the memory.
 #[utoipa::path(post, path = "/incidents/{name}/comment", responses((status = 200, body = Single<IncidentItem>)))]
 pub(crate) async fn comment_on_incident(
     Path(name): Path<String>,
@@ -295,6 +296,9 @@ pub(crate) async fn triage_issue(
     {
         request.app.credentials(issue.namespace()).mask_repeats(text);
     }
+    if let Triage::Comment(_, kind) = &action {
+        require_room_for_comment(request, &issue, *kind)?;
+    }
     let (address, audit_action, by) = (
         issue.address(),
         action.audit_action(),
@@ -308,6 +312,22 @@ pub(crate) async fn triage_issue(
         }
         result => result,
     }
+}
+
+fn require_room_for_comment(request: &ApiRequest, issue: &Issue, kind: CommentKind) -> Result<(), Error> {
+    let (by, is_operator) = (&request.caller.principal, kind != CommentKind::Commenter);
+    let message = match request.snapshot().check_room_for_comment(issue, by, is_operator) {
+        Ok(()) => return Ok(()),
+        Err(CommentRefusal::AuthorsShareUsed) => phrase!(
+            "The comment was not added: your comments in this namespace have used up your share of the memory. Ask \
+             an admin to delete old audit events, or to raise the memory limit."
+        ),
+        Err(CommentRefusal::IncidentsFull) => phrase!(
+            "The comment was not added: the comments on open incidents have used up their share of the memory. Until \
+             some are resolved, only operators can comment here."
+        ),
+    };
+    Err(Error::not_possible(message))
 }
 
 /// Returns who has just resolved an incident. On a cluster, this name is written shortly after the

@@ -5,7 +5,10 @@ use axum::{extract::Path, response::Response};
 use opsdeck_api::{Phrase, Single, log::PodLog, phrase};
 use opsdeck_cluster::log_reader::{Interruption, LogError, RawLog};
 use opsdeck_domain::{
-    incidents::evidence::logs::{self, LogChoice},
+    incidents::evidence::{
+        errors,
+        logs::{self, LogChoice},
+    },
     masking::Unmasked,
     shares::AnyIncident,
 };
@@ -46,11 +49,12 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
     let incident = request.find_incident(&snapshot, &name)?.incident();
-    let report = incident.report_with_logs(
+    let mut report = incident.report_with_logs(
         snapshot.unredacted_insight_of(incident),
         &request.scope(),
         &request.scope_of_logs(),
     );
+    errors::mask_stored(&mut report, |namespace| request.app.credentials(namespace));
     let choice = LogChoice {
         pod: request.params.get("pod"),
         container: request.params.get("container"),

@@ -4,7 +4,7 @@ use super::{ServerArgs, logins::Logins, warn};
 use axum::BoxError;
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
-use opsdeck_api::{ErrorBody, List, Query, Single, whoami::WhoAmI};
+use opsdeck_api::{ErrorBody, List, Query, Reason, Single, whoami::WhoAmI};
 use opsdeck_outgoing::{Error, Limits, pacing::Pacing};
 use opsdeck_server::{auth::authentication::API_KEY, http::origin::origin_of_url};
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -39,6 +39,7 @@ pub(super) struct Client {
 #[error("{message}")]
 pub(super) struct Refusal {
     pub status: StatusCode,
+    reason: Option<Reason>,
     message: String,
 }
 
@@ -150,14 +151,19 @@ impl Client {
         if status.is_success() {
             return Ok(response.into_body());
         }
-        let message = match serde_json::from_slice::<ErrorBody>(response.body()) {
-            Ok(error) => error.message.replace('\n', " "),
-            Err(_) => format!(
-                "{} responds with {status}. Check that it is the URL of the dashboard",
-                self.url
-            ),
+        let (reason, message) = match serde_json::from_slice::<ErrorBody>(response.body()) {
+            Ok(error) => (error.reason, error.message.replace('\n', " ")),
+            Err(_) => {
+                let advice = "Check that it is the URL of the dashboard";
+                (None, format!("{} responds with {status}. {advice}", self.url))
+            }
         };
-        Err(Refusal { status, message }.into())
+        Err(Refusal {
+            status,
+            reason,
+            message,
+        }
+        .into())
     }
 
     pub(super) async fn send(
@@ -193,6 +199,19 @@ impl Client {
         serde_json::from_slice::<Value>(body)
             .and_then(|response| T::deserialize(&response))
             .map_err(|error| format!("unreadable response of {}: {error}. {advice}", self.url).into())
+    }
+}
+
+/// Returns an empty part of a command's output, with a warning, if the server cannot read a custom
+/// resource at all. Trying again would not help. Any other error ends the command.
+pub(super) fn unless_kind_is_missing<T: Default>(result: Result<T, BoxError>, part: &str) -> Result<T, BoxError> {
+    let is_missing = |refusal: &Refusal| refusal.reason == Some(Reason::KindUnavailable);
+    match result {
+        Err(error) if error.downcast_ref().is_some_and(is_missing) => {
+            warn(&format!("{part} are not shown: {error}"));
+            Ok(T::default())
+        }
+        result => result,
     }
 }
 

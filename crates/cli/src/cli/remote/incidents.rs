@@ -2,7 +2,7 @@
 
 use super::{
     CommonArgs,
-    client::{Client, in_namespace},
+    client::{Client, in_namespace, unless_kind_is_missing},
     names::{Names, find_incident, is_incident_number, reference},
 };
 use crate::cli::{
@@ -108,7 +108,7 @@ pub(super) async fn list(args: &IncidentsArgs) -> Result<(), BoxError> {
     }
     // The stage "Fix ready" also covers fixes that are only suggested, or approved already.
     let query = pending_approvals(common.namespace.as_deref().unwrap_or_default());
-    let approvals: Vec<ApprovalItem> = client.list("/approvals", query).await.unwrap_or_default();
+    let approvals: Vec<ApprovalItem> = unless_kind_is_missing(client.list("/approvals", query).await, "waiting fixes")?;
     let approvals_of = |incident: &IncidentItem| -> Vec<&ApprovalItem> {
         let is_own =
             |IssueName { namespace, name }: &IssueName| *namespace == incident.namespace && *name == incident.name;

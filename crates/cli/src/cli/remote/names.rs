@@ -105,10 +105,10 @@ pub(super) async fn find_incident(
     match found.pop() {
         // The workload can have joined a shared incident, or have an earlier one.
         Some(ended) if !ended.is_open() && object.matches(&ended) => {
-            Ok(find_by_workload(client, namespace, wanted).await.unwrap_or(ended))
+            Ok(find_by_workload(client, namespace, wanted).await?.unwrap_or(ended))
         }
         Some(incident) => Ok(incident),
-        None => find_by_workload(client, namespace, wanted).await,
+        None => Ok(find_by_workload(client, namespace, wanted).await??),
     }
 }
 
@@ -131,29 +131,32 @@ async fn matching(client: &Client, namespace: &str, meaning: Meaning<'_>) -> Res
     Ok(ended)
 }
 
-/// Returns the shared incident that stands for a workload, or tells why there is none.
-async fn find_by_workload(client: &Client, namespace: &str, wanted: &str) -> Result<IncidentItem, BoxError> {
+/// Returns the shared incident that stands for a workload, or tells why there is none. The outer
+/// error is that of a request.
+async fn find_by_workload(
+    client: &Client,
+    namespace: &str,
+    wanted: &str,
+) -> Result<Result<IncidentItem, String>, BoxError> {
     let name = wanted.rsplit('/').next().unwrap_or(wanted);
     let query = Query::default().with("namespace", namespace).with("name", name);
-    let workloads = client.page::<WorkloadItem>("/workloads", query).await;
-    let workloads = workloads.map(|list| list.items).unwrap_or_default();
+    let workloads = client.page::<WorkloadItem>("/workloads", query).await?.items;
     let is_wanted = |it: &&WorkloadItem| it.name == wanted || (it.name == name && wanted.contains('/'));
     let mut workloads = Vec::from_iter(workloads.iter().filter(is_wanted));
     workloads.sort_by_key(|it| it.incident.is_none());
     let Some(workload) = workloads.first() else {
-        return Err(
-            format!("there is no incident {wanted} that you may see. opsdeck incidents lists the open ones").into(),
-        );
+        return Ok(Err(format!(
+            "there is no incident {wanted} that you may see. opsdeck incidents lists the open ones"
+        )));
     };
     let Some(root) = &workload.incident else {
-        return Err(format!(
-            "the workload {wanted} has no incident{}",
-            reasons(client, workload).await
-        )
-        .into());
+        let reasons = reasons(client, workload).await;
+        return Ok(Err(format!("the workload {wanted} has no incident{reasons}")));
     };
     if workloads.get(1).is_some_and(|it| it.incident.is_some()) {
-        return Err(format!("several namespaces have a failing workload {wanted}. Add --namespace").into());
+        return Ok(Err(format!(
+            "several namespaces have a failing workload {wanted}. Add --namespace"
+        )));
     }
     let incident: IncidentItem = client
         .get(&in_namespace(&format!("/incidents/{}", root.name), &root.namespace))
@@ -161,12 +164,11 @@ async fn find_by_workload(client: &Client, namespace: &str, wanted: &str) -> Res
     if incident.shared.is_none() {
         let other = format!("{} -n {}", root.resource.name, root.namespace);
         let reasons = reasons(client, workload).await;
-        return Err(format!(
+        return Ok(Err(format!(
             "{wanted} has no incident of its own. For the one that affects it, name {other} instead{reasons}"
-        )
-        .into());
+        )));
     }
-    Ok(incident)
+    Ok(Ok(incident))
 }
 
 /// Returns the answers of the workload's card Why, each after a line break.
@@ -176,7 +178,10 @@ async fn reasons(client: &Client, workload: &WorkloadItem) -> String {
         .with("kind", &workload.kind);
     // The answers only add to an error, which their own failure must not replace.
     let target = query.on(&format!("/workloads/{}/why", workload.name));
-    let why: Why = client.get(&target).await.unwrap_or_default();
+    let why: Why = match client.get(&target).await {
+        Ok(why) => why,
+        Err(error) => return format!("\nThe reasons cannot be read: {error}"),
+    };
     let line = |answer: &WhyAnswer| format!("\n{}: {} {}", answer.question.label(), answer.text, answer.setting);
     let lines: Vec<_> = why.answers.iter().map(line).collect();
     lines.concat().trim_end().to_owned()
@@ -252,5 +257,6 @@ impl Names<'_> {
 async fn is_empty(client: &Client, path: &str, filter: &str, value: &str) -> bool {
     let query = Query::default().with(filter, value).with("pageSize", "1");
     let list: Result<List<IgnoredAny>, _> = client.page(path, query).await;
+    let list = list.inspect_err(|error| warn(&format!("the name {value} cannot be checked: {error}")));
     list.is_ok_and(|list| list.items.is_empty())
 }

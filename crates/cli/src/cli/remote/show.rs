@@ -1,7 +1,7 @@
 //! The command `opsdeck show`.
 
 use super::{
-    client::{Client, in_namespace},
+    client::{Client, in_namespace, unless_kind_is_missing},
     code_fix,
     incidents::{IncidentArgs, write_incident},
     members, warn,
@@ -37,10 +37,10 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     let target = |part: &str| in_namespace(&format!("/incidents/{name}/{part}"), &namespace);
     let diagnosis: IncidentDiagnosis = client.get(&target("diagnosis")).await?;
     let fixes: IncidentFixes = client.get(&target("fixes")).await?;
-    // An older server lacks these routes. An objection also comes with its fix.
-    let runs: IncidentInvestigations = client.get(&target("investigations")).await.unwrap_or_default();
-    let why: Why = client.get(&target("why")).await.unwrap_or_default();
-    let code_fixes: IncidentCodeFixes = client.get(&target("code-fixes")).await.unwrap_or_default();
+    let runs: IncidentInvestigations = client.get(&target("investigations")).await?;
+    let why: Why = client.get(&target("why")).await?;
+    let code_fixes = client.get(&target("code-fixes")).await;
+    let code_fixes: IncidentCodeFixes = unless_kind_is_missing(code_fixes, "code fixes")?;
     let members = members::list(&client, &incident).await?;
     let latest = Query::parse("machinery=false&sort=-at")
         .with("pageSize", MAX_EVENTS)

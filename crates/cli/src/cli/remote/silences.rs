@@ -160,7 +160,9 @@ async fn matches(client: &Client, new: &NewSilence, common: &CommonArgs) -> Opti
     let query = selectors.into_iter().fold(Query::default(), |query, (name, value)| {
         query.with(name, value.as_deref().unwrap_or_default())
     });
-    let found: SilenceMatches = client.get(&query.on("/silences/matches")).await.ok()?;
+    let found = client.get::<SilenceMatches>(&query.on("/silences/matches")).await;
+    let warn = |error: &BoxError| super::warn(&format!("the matches of the silence cannot be read: {error}"));
+    let found = found.inspect_err(warn).ok()?;
     Some(match (found.workload_count, found.incident_count) {
         (0, 0) => "no workload and no open incident".into(),
         (workloads, incidents) => format!("workloads: {workloads}, open incidents: {incidents}"),

@@ -96,3 +96,26 @@ async fn team_has_a_share_of_streams() {
         assert_eq!(request(name).await.status(), StatusCode::OK, "{name}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn team_that_sees_others_has_one_share() {
+    let key = |name: &str, everywhere: &str| {
+        let grants = format!("[{{role: operator, namespaces: [shop]}}, {{role: {everywhere}}}]");
+        format!("- {{key: key-of-{name}, grants: {grants}}}\n")
+    };
+    let shop = ["ana", "ben", "eva", "tom"];
+    let keys = shop.map(|name| key(name, "commenter")).concat() + &key("admin", "admin");
+    let app = TestApp::with_keys(Vec::new(), &keys).await;
+    let request = |name: &str| {
+        app.get("/api/v1/events")
+            .key(&format!("key-of-{name}"))
+            .send_streaming()
+    };
+    let mut streams = Vec::new();
+    for name in shop.repeat(100) {
+        streams.push(request(name).await);
+    }
+    streams.retain(|response| response.status() == StatusCode::OK);
+    assert_eq!(streams.len(), 256);
+    assert_eq!(request("admin").await.status(), StatusCode::OK);
+}

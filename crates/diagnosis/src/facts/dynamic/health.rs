@@ -77,9 +77,8 @@ pub(crate) struct Problem {
     pub quotes: Vec<Quote>,
 }
 
-/// A part of a status. In a recording, earlier releases require the member `source`.
+/// A part of a status.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-#[serde(tag = "source", rename = "status")]
 pub(crate) struct Quote {
     pub text: String,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -7,7 +7,7 @@ use crate::{
 use opsdeck_api::{
     ResourceRef,
     access::Scope,
-    diagnosis::IncidentDiagnosis,
+    diagnosis::{EvidenceOrigin, IncidentDiagnosis},
     stored_log::{IncidentLog, LoggedError, PodRelease},
 };
 use opsdeck_diagnosis::{Cluster, FirstError, Occurrence, has_same_pattern, read_stack_trace};
@@ -90,8 +90,42 @@ pub(crate) fn is_new(stored: &IncidentDiagnosis, error: &FirstError) -> bool {
     !error.occurrence.error.is_empty() && !own.any(|log| has(log, error))
 }
 
+/// Masks the stored logs again, and the facts that quote them. The release that has stored them may
+/// have known fewer forms of credentials.
+pub fn mask_stored(report: &mut IncidentDiagnosis, credentials_of: impl Fn(&str) -> Arc<Credentials>) {
+    for log in report.logs_mut() {
+        let credentials = credentials_of(&log.namespace);
+        let masked = credentials.mask(&log.lines.join("\n"));
+        // The error refers to its lines by their positions.
+        log.lines = if masked.split('\n').count() == log.lines.len() {
+            masked.split('\n').map(str::to_owned).collect()
+        } else {
+            log.lines.iter().map(|line| credentials.mask(line)).collect()
+        };
+        if let Some(error) = &mut log.error {
+            error.message = credentials.mask(&error.message);
+        }
+    }
+    // A fact names no namespace, and the mask of another one would confirm a guess.
+    let credentials = match Vec::from_iter(BTreeSet::from_iter(report.logs().map(|log| &*log.namespace)))[..] {
+        [namespace] => credentials_of(namespace),
+        _ => return,
+    };
+    for fact in report
+        .evidence
+        .iter_mut()
+        .filter(|it| it.origin == Some(EvidenceOrigin::Log))
+    {
+        credentials.mask_repeats(&mut fact.text);
+    }
+    for clue in report.clues.iter_mut().filter(|it| it.origin == EvidenceOrigin::Log) {
+        credentials.mask_repeats(&mut clue.text);
+    }
+}
+
 /// Reads the frames of each error. They are not stored, so a later release can read more formats.
 pub fn read_traces(report: &mut IncidentDiagnosis) {
+    mask_stored(report, |_| Arc::default());
     for log in report.logs_mut().filter(|log| log.error.is_some()) {
         log.trace = read_stack_trace(log.error_lines());
     }
@@ -337,6 +371,29 @@ mod tests {
         let logs = updated(&IncidentDiagnosis::default(), &found, "shop");
         assert_eq!((logs.len(), &*logs[0].namespace), (16, "shop"));
         assert!(size(&logs) <= MAX_BYTES);
+    }
+
+    #[test]
+    fn stored_trace_is_masked_when_read() {
+        let lines = |[named, cut, header]: [&str; 3]| {
+            vec![
+                format!("#0 /app/db.php(7): PDO->__construct('mysql:host=db', 'shop', '{named}')"),
+                format!("#1 /app/db.php(9): open('{cut}...')"),
+                "'x-api-key': [".to_owned(),
+                format!("  '{header}'"),
+            ]
+        };
+        let mut report = IncidentDiagnosis::default();
+        add(&mut report, &[error("shop", "one", 1)]);
+        report.log.as_mut().unwrap().lines = lines(["swordfish", "correct horse b", "sunshine"]);
+        read_traces(&mut report);
+        assert_eq!(
+            report.log.as_ref().unwrap().lines,
+            lines(["***", "correct horse b", "***"])
+        );
+        let variable = json!({"name": "DB_PASSWORD", "value": "correct horse battery"});
+        mask_stored(&mut report, |_| Arc::new(Credentials::of([&variable])));
+        assert_eq!(report.log.unwrap().lines, lines(["***"; 3]));
     }
 
     #[test]

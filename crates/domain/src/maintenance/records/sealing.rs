@@ -144,7 +144,7 @@ fn open_impact(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Value = serde_json::from_str(record).ok()?;
     let spread = record.get_mut("spread")?.as_object_mut()?;
     let sealed = spread.remove(SEALED)?;
-    // After a rollback, an earlier release has stored newer names beside the sealed ones.
+    // A replica that cannot read the key stores newer names beside the sealed ones.
     if !spread.contains_key(NAMES[0]) {
         let names: Option<Map<String, Value>> = cipher.decrypt(SEALED, sealed.as_str()?);
         spread.extend(names.unwrap_or_default());
@@ -209,7 +209,7 @@ fn open_notices(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Map<String, Value> = serde_json::from_str(record).ok()?;
     let sealed = record.remove(SEALED)?;
     let notices: Notices = cipher.decrypt(keys::DELIVERIES, sealed.as_str()?).unwrap_or_default();
-    // After a rollback, an earlier release has stored newer notices beside the sealed ones.
+    // A replica that cannot read the key stores newer notices beside the sealed ones.
     let entries = record.get_mut("deliveries")?.as_array_mut()?;
     for (position, entry) in notices.entries {
         if entries.iter().all(|other| other["id"] != entry["id"]) {

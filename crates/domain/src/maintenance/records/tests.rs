@@ -206,7 +206,7 @@ fn unsealed_notices_open_whole() {
         admitted_deliveries(&json!({DELIVERIES: record.to_string()}), false),
         record
     );
-    // After a rollback, an earlier release has written the notice again.
+    // A replica that cannot read the key has written the notice again, and kept the sealed one.
     let sealed: Value = serde_json::from_str(signed(&record.to_string(), 0)[DELIVERIES].as_str().unwrap()).unwrap();
     let mut both = record.clone();
     both["sealed"] = sealed["sealed"].clone();

@@ -59,7 +59,7 @@ pub fn run_event(deleted: &Counts, periods: Periods, actor: Actor, namespace: &s
     audit::create_event(format!("audit-{}-retention", now.as_nanosecond()), event)
 }
 
-fn time(event: &AuditEvent) -> Option<Timestamp> {
+pub(super) fn time(event: &AuditEvent) -> Option<Timestamp> {
     let happened_at = event.spec.timestamp.as_ref().and_then(|text| text.parse());
     happened_at.or(event.created())
 }

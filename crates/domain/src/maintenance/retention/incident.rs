@@ -1,6 +1,6 @@
 //! An incident with the objects that are deleted together with it.
 
-use super::{ClosedIncident, Objects, deletion};
+use super::{ClosedIncident, Objects, Outline, deletion};
 use crate::{
     fixes::requests::operator::side_effects,
     incidents::record::{
@@ -12,8 +12,8 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::code_fix::CODE_FIX_PROVIDER;
 use opsdeck_resources::{
-    AIInsight, Anomaly, ApprovalRequest, ApprovalState, Change, Issue, Kind, PlanState, PostMortem, RemediationPlan,
-    Typed, Verb,
+    AIInsight, Address, Anomaly, ApprovalRequest, ApprovalState, Change, Issue, Kind, PlanState, PostMortem,
+    RemediationPlan, Typed, Verb,
 };
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -30,6 +30,7 @@ pub(super) struct Incident<'a> {
     anomalies: Vec<&'a Anomaly>,
     /// The post-mortems that name the Issue as their owner, as those of the ChatCLI operator do.
     owned_postmortems: Vec<&'a PostMortem>,
+    pub ignored: Vec<(&'a Address, &'a Outline)>,
 }
 
 #[derive(Default)]
@@ -54,7 +55,7 @@ pub fn is_open_request(request: &ApprovalRequest) -> bool {
 }
 
 /// Sorts the objects by the incident that they name.
-pub(super) fn group<'a>(objects: &Objects<'a>) -> Vec<Incident<'a>> {
+pub(super) fn group<'a>(objects: &'a Objects<'a>) -> Vec<Incident<'a>> {
     let mut groups = Groups::default();
     for &issue in &objects.issues {
         groups.of(issue, issue.name()).issue = Some(issue);
@@ -63,7 +64,7 @@ pub(super) fn group<'a>(objects: &Objects<'a>) -> Vec<Incident<'a>> {
         groups.of(plan, &plan.spec.issue_ref.name).plans.push(plan);
     }
     for &request in &objects.requests {
-        if owners(request, Kind::ChaosExperiment).next().is_none() {
+        if !is_of_drill(request) {
             groups.of(request, &request.spec.issue_ref.name).requests.push(request);
         }
     }
@@ -71,21 +72,26 @@ pub(super) fn group<'a>(objects: &Objects<'a>) -> Vec<Incident<'a>> {
         groups.of(insight, &insight.spec.issue_ref.name).insights.push(insight);
     }
     for &anomaly in &objects.anomalies {
-        let issue = anomaly.status.as_ref().and_then(|status| status.issue_ref.as_ref());
-        let name = issue.map_or("", |issue| issue.name.as_str());
-        groups.of(anomaly, name).anomalies.push(anomaly);
+        groups.of(anomaly, incident_of_anomaly(anomaly)).anomalies.push(anomaly);
     }
     for &postmortem in &objects.postmortems {
         for name in owners(postmortem, Kind::Issue) {
             groups.of(postmortem, name).owned_postmortems.push(postmortem);
         }
     }
+    for (address, outline) in objects.ignored.iter().filter(|(at, _)| at.kind != Kind::AuditEvent) {
+        let incident = groups.in_namespace(&address.namespace, &outline.incident);
+        incident.ignored.push((*address, outline));
+    }
     groups.named.into_values().chain(groups.single).collect()
 }
 
 impl<'a> Groups<'a> {
     fn of(&mut self, object: &'a impl Typed, name: &'a str) -> &mut Incident<'a> {
-        let namespace = object.namespace();
+        self.in_namespace(object.namespace(), name)
+    }
+
+    fn in_namespace(&mut self, namespace: &'a str, name: &'a str) -> &mut Incident<'a> {
         let new = Incident {
             namespace,
             name,
@@ -110,7 +116,10 @@ impl Incident<'_> {
     }
 
     pub(super) fn is_open(&self) -> bool {
-        self.issue.is_some_and(is_open) || self.has_open_plan() || self.has_open_request()
+        self.ignored.iter().any(|(_, outline)| outline.is_open)
+            || self.issue.is_some_and(is_open)
+            || self.has_open_plan()
+            || self.has_open_request()
     }
 
     /// Returns the last end of the Issue, its plans and its requests. None while the Issue is open.
@@ -118,8 +127,11 @@ impl Incident<'_> {
         let own = match self.issue {
             Some(issue) if is_open(issue) => return None,
             Some(issue) => end_of_issue(issue)?,
-            // An import may be about to create the Issue.
-            None => self.last_creation()?,
+            None => match self.ignored.iter().find(|(address, _)| address.kind == Kind::Issue) {
+                Some((_, outline)) => outline.time?,
+                // An import may be about to create the Issue.
+                None => self.last_creation()?,
+            },
         };
         let plans = self.plans.iter().filter_map(|plan| end_of_plan(plan));
         let requests = self.requests.iter().filter_map(|request| end_of_request(request));
@@ -156,12 +168,22 @@ impl Incident<'_> {
             .chain(self.requests.iter().map(|request| request.created()))
             .chain(self.insights.iter().map(|insight| insight.created()))
             .chain(self.anomalies.iter().map(|anomaly| anomaly.created()))
+            .chain(self.ignored.iter().map(|(_, outline)| outline.time))
             .max()?
     }
 }
 
+pub(super) fn is_of_drill(request: &ApprovalRequest) -> bool {
+    owners(request, Kind::ChaosExperiment).next().is_some()
+}
+
+pub(super) fn incident_of_anomaly(anomaly: &Anomaly) -> &str {
+    let issue = anomaly.status.as_ref().and_then(|status| status.issue_ref.as_ref());
+    issue.map_or("", |issue| issue.name.as_str())
+}
+
 /// The problem of an incident that a person has closed can end later.
-fn end_of_issue(issue: &Issue) -> Option<Timestamp> {
+pub(super) fn end_of_issue(issue: &Issue) -> Option<Timestamp> {
     closed_at(issue).max(annotations::gone_at(issue))
 }
 
@@ -178,7 +200,7 @@ fn end_of_request(request: &ApprovalRequest) -> Option<Timestamp> {
 }
 
 /// Returns the names of the owners of one kind.
-fn owners(object: &impl Typed, kind: Kind) -> impl Iterator<Item = &str> {
+pub(super) fn owners(object: &impl Typed, kind: Kind) -> impl Iterator<Item = &str> {
     let all = object.meta().owner_references.iter().flatten();
     all.filter(move |owner| owner.kind == kind.as_str())
         .map(|owner| owner.name.as_str())

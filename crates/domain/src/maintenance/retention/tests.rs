@@ -44,7 +44,7 @@ fn due(objects: &Objects<'_>, on: i32) -> Vec<String> {
 }
 
 fn reason(objects: &Objects<'_>, on: i32) -> Option<Reason> {
-    let Decision { due, kept } = decide(TEN_DAYS, objects, day(on));
+    let Decision { due, kept, .. } = decide(TEN_DAYS, objects, day(on));
     assert_eq!(due.len() + kept.len(), 1);
     kept.first().map(|(_, reason)| *reason)
 }

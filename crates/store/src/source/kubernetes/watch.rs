@@ -56,6 +56,9 @@ const WORKLOAD_PAGE_SIZE: u32 = 50;
 /// Interval at which a missing or forbidden kind is listed again.
 const UNAVAILABLE_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Interval at which a watch checks whether its ignored objects fit again.
+const ROOM_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+
 /// A synced kind is unavailable after two refusals within this time. A single one can come from an
 /// API server that is still starting.
 const REFUSAL_WINDOW: Duration = Duration::from_secs(30);
@@ -103,14 +106,27 @@ impl Watch {
         }
         let name = (self.id.0 == Kind::ConfigMap).then_some(COST_LEDGER);
         loop {
-            match &self.signing {
-                Some(signing) => {
-                    let mut relist = signing.ready().await;
-                    select(pin!(self.sync(name)), pin!(relist.changed())).await;
+            let sync = async {
+                match &self.signing {
+                    Some(signing) => {
+                        let mut relist = signing.ready().await;
+                        select(pin!(self.sync(name)), pin!(relist.changed())).await;
+                    }
+                    None => self.sync(name).await,
                 }
-                None => self.sync(name).await,
-            }
+            };
+            select(pin!(sync), pin!(self.wait_for_room())).await;
             tracing::debug!(kind = %self.id.0, namespace = self.id.1, "restarting watch");
+        }
+    }
+
+    /// Resolves when the objects that this watch has set aside fit again.
+    async fn wait_for_room(&self) {
+        loop {
+            sleep(ROOM_CHECK_INTERVAL).await;
+            if self.catalog.has_regained_room(self.id.0, self.id.1.as_deref()) {
+                return;
+            }
         }
     }
 
@@ -263,6 +279,7 @@ impl Watch {
         if let Err(error) = spawn_blocking(reset).await {
             tracing::error!(kind = %self.id.0, %error, "updating the catalog failed");
         }
+        self.catalog.end_list(self.id.0, self.id.1.as_deref());
     }
 
     /// Updates the status. Breaks if the kind has to be listed again.

@@ -3,7 +3,7 @@
 use super::{Journal, Kubernetes, Signing, api, journal, manifest};
 use crate::{
     audit_log, lock,
-    source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError, memory::Memory},
+    source::{Batch, CommitFuture, Committed, ReadFuture, Source, SyncState, WriteError, memory::Memory},
 };
 use hyper_util::client::legacy;
 use kube::{
@@ -12,7 +12,7 @@ use kube::{
     core::Status,
 };
 use opsdeck_domain::{incidents::lifecycle::write_outage::WriteOutage, maintenance::restore::is_unfinished};
-use opsdeck_resources::{Address, Change, Invalid, Kind, ObjectMeta, Verb};
+use opsdeck_resources::{Address, Change, Invalid, Kind, Object, ObjectMeta, Verb};
 use serde_json::Value;
 use std::{error::Error as _, iter, time::Duration};
 use tokio::time::timeout;
@@ -76,17 +76,13 @@ impl Kubernetes {
 
     /// Returns a conflict with the object that is stored now.
     async fn conflict(&self, api: &Api<DynamicObject>, address: Address) -> WriteError {
-        match timeout(WRITE_TIMEOUT, api.get(&address.name)).await {
-            Ok(Ok(object)) => {
-                let is_deleted = false;
-                let stored = Written { object, is_deleted };
+        match get(api, &address).await {
+            Ok(stored) => {
                 self.wait_until_visible(&address, &stored).await;
                 let stored = self.admitted(&address, stored);
                 WriteError::Conflict(address, Box::new(stored))
             }
-            Ok(Err(kube::Error::Api(status))) if status.code == 404 => WriteError::NotFound(address),
-            Ok(Err(error)) => WriteError::Unavailable(error.into()),
-            Err(_) => WriteError::Unavailable("the API server does not respond".into()),
+            Err(error) => error,
         }
     }
 
@@ -131,6 +127,13 @@ impl Source for Kubernetes {
         })
     }
 
+    fn read(&self, address: Address) -> ReadFuture<'_> {
+        Box::pin(async move {
+            let stored = get(&api(&self.client, address.kind, Some(&address.namespace)), &address).await?;
+            Ok(Object::parse(address.kind, self.admitted(&address, stored))?)
+        })
+    }
+
     fn sync_state(&self, kind: Kind) -> SyncState {
         self.status.sync_state(kind)
     }
@@ -161,6 +164,16 @@ impl Source for Kubernetes {
 
     fn default_namespace(&self) -> &str {
         self.namespaces.first().map_or("default", String::as_str)
+    }
+}
+
+async fn get(api: &Api<DynamicObject>, address: &Address) -> Result<Written, WriteError> {
+    let is_deleted = false;
+    match timeout(WRITE_TIMEOUT, api.get(&address.name)).await {
+        Ok(Ok(object)) => Ok(Written { object, is_deleted }),
+        Ok(Err(kube::Error::Api(status))) if status.code == 404 => Err(WriteError::NotFound(address.clone())),
+        Ok(Err(error)) => Err(WriteError::Unavailable(error.into())),
+        Err(_) => Err(WriteError::Unavailable("the API server does not respond".into())),
     }
 }
 
