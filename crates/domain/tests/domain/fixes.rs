@@ -14,6 +14,7 @@ mod opinions;
 mod parts;
 mod people;
 mod policy_changes;
+mod protected;
 mod released;
 pub(crate) mod remarks;
 mod restraint;

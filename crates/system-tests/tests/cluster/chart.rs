@@ -5,6 +5,7 @@ mod admission;
 mod code_fixes;
 mod commands;
 mod instances;
+mod manual;
 mod operator;
 mod teams;
 
@@ -107,6 +108,7 @@ fn environment_variables_exist() {
     for expected in [
         ("OPSDECK_PUBLIC_URL", "https://ops.example.com/opsdeck/"),
         ("OPSDECK_BASE_PATH", "/opsdeck"),
+        ("OPSDECK_ALL_INTERFACES", "true"),
         ("OPSDECK_TRUSTED_PROXIES", "10.0.0.0/8,192.0.2.1"),
         ("OPSDECK_LOG", "text"),
         ("OPSDECK_LOG_AUDIT_EVENTS", "true"),

@@ -18,6 +18,7 @@ mod many_members;
 mod notifications;
 mod owners;
 mod pages;
+mod protected;
 mod races;
 mod slack;
 mod steering;

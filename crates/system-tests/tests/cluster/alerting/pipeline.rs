@@ -7,21 +7,45 @@ use super::{
 use crate::{
     rbac::NAMESPACE as OPERATOR_NAMESPACE,
     server::TestServer,
-    testbed::{ADMIN, TestCluster},
+    testbed::{ADMIN, TestCluster, tool_directory},
 };
 use serde_json::{Value, json};
-use std::fs;
+use std::{fs, process::Command};
 use tempfile::NamedTempFile;
 
 pub(super) const ALERTS_KEY: &str = "key-of-alertmanager";
 const PUBLIC_URL: &str = "https://opsdeck.example.test";
 
-/// Returns the configuration of the manual, with the values that a user fills in and short timers.
-pub(super) fn documented_configuration(server: &TestServer) -> Value {
+fn example_of_manual() -> String {
     let manual = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/how-to/prometheus.md")).unwrap();
     let mut blocks = manual.split("```").filter_map(|block| block.strip_prefix("yaml"));
-    let block = blocks.find(|block| block.contains("webhook_configs")).unwrap();
-    let mut configuration: Value = serde_saphyr::from_str(block).unwrap();
+    blocks
+        .find(|block| block.contains("webhook_configs"))
+        .unwrap()
+        .to_owned()
+}
+
+#[test]
+#[ignore = "needs amtool"]
+fn documented_route_keeps_other_receivers() {
+    let own_route = "- {receiver: database, matchers: [team=database]}";
+    let example = example_of_manual().replace("# Your other routes go here.", own_route) + "  - name: database\n";
+    let file = NamedTempFile::new().unwrap();
+    fs::write(&file, example).unwrap();
+    for (label, receivers) in [
+        ("severity=critical", "opsdeck,your-default\n"),
+        ("team=database", "opsdeck,database\n"),
+    ] {
+        let mut amtool = Command::new(tool_directory("alertmanager", "ALERTMANAGER").join("usr/bin/amtool"));
+        amtool.args(["config", "routes", "test", "--config.file"]);
+        let output = amtool.arg(file.path()).arg(label).output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stdout), receivers, "{output:?}");
+    }
+}
+
+/// Returns the configuration of the manual, with the values that a user fills in and short timers.
+pub(super) fn documented_configuration(server: &TestServer) -> Value {
+    let mut configuration: Value = serde_saphyr::from_str(&example_of_manual()).unwrap();
     let receivers = configuration["receivers"].as_array_mut().unwrap();
     let receiver = receivers.iter_mut().find(|receiver| receiver["name"] == "opsdeck");
     let webhook = &mut receiver.unwrap()["webhook_configs"][0];

@@ -109,22 +109,48 @@ fn team_gets_nothing_it_does_not_name() {
 #[test]
 #[ignore = "needs helm"]
 fn fixes_only_add_namespaces() {
-    for (permissions, level, namespaces) in [
-        ("{}", "workloads", "shop"),
-        ("{remediationNamespaces: [unused]}", "workloads", "shop"),
-        ("{remediation: configmaps}", "configmaps", ""),
-        ("{remediation: all, remediationNamespaces: [edge]}", "all", "edge,shop"),
+    for (permissions, level, namespaces, granted) in [
+        ("{}", "workloads", "shop", "shop"),
+        ("{remediationNamespaces: [unused]}", "workloads", "shop", "shop"),
+        ("{remediation: configmaps}", "configmaps", "*,shop", ""),
+        (
+            "{remediation: all, remediationNamespaces: [edge]}",
+            "all",
+            "edge,shop",
+            "edge,shop",
+        ),
+        (
+            "{remediation: all, remediationNamespaces: ['*', kube-system]}",
+            "all",
+            "*,kube-system,shop",
+            "",
+        ),
     ] {
-        let teams = "{a: {namespaces: [shop], fixes: true}, b: {namespaces: [bank], fixes: false}}";
+        let teams = "{a: {namespaces: [shop, shop-*], fixes: [shop]}, b: {namespaces: [bank], fixes: false}}";
         let objects = objects(&format!("{{permissions: {permissions}, teams: {teams}}}"));
         assert_eq!(variable(&objects, "OPSDECK_REMEDIATION"), level);
         assert_eq!(variable(&objects, "OPSDECK_REMEDIATION_NAMESPACES"), namespaces);
+        assert_eq!(variable(&objects, "OPSDECK_TEAM_NAMESPACES"), "shop,shop-*,bank");
         let bindings = objects
             .iter()
             .filter(|it| it["roleRef"]["name"] == "ops:opsdeck:remediation-workloads");
         let bound = bindings.map(|it| it["metadata"]["namespace"].as_str().unwrap_or_default());
-        assert_eq!(Vec::from_iter(bound).join(","), namespaces, "{permissions}");
+        assert_eq!(Vec::from_iter(bound).join(","), granted, "{permissions}");
     }
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn star_grants_fixes_in_watched_namespaces() {
+    let objects =
+        objects("{watchNamespaces: [a, b], permissions: {remediation: workloads, remediationNamespaces: ['*']}}");
+    let bindings = objects
+        .iter()
+        .filter(|it| it["roleRef"]["name"] == "ops:opsdeck:remediation-workloads");
+    assert_eq!(
+        Vec::from_iter(bindings.map(|it| &it["metadata"]["namespace"])),
+        ["a", "b"]
+    );
 }
 
 #[test]

@@ -151,7 +151,7 @@ scenarios! {
 #[ignore = "needs etcd and kube-apiserver"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn own_namespace_sets_the_floor() {
-    let lab = Lab::start(1, &[]).await;
+    let lab = Lab::start(1, &[&format!("--remediation-namespaces=*,{NAMESPACE}")]).await;
     let own = Case {
         lab: &lab,
         namespace: NAMESPACE.into(),
