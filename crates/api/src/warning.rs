@@ -32,4 +32,8 @@ pub enum WarningKind {
     Namespace,
     /// Records of incidents cannot be read, or are not protected by a signature.
     Records,
+    /// The key of a sender of alerts that has worked is refused.
+    Alerts,
+    /// A pager has refused the page for an open incident.
+    Channel,
 }

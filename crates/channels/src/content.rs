@@ -128,7 +128,7 @@ impl Content {
                 content.omitted = (omitted > 0).then(|| format!("and {omitted} more"));
             }
             Subject::Review(parts) => content.details.extend(parts.iter().cloned().map(field)),
-            Subject::Test => {}
+            Subject::Warning | Subject::Test => {}
         }
         clean(&mut content.facts, |value| line(value, MAX_FACT_BYTES));
         clean(&mut content.details, |value| paragraph(value, MAX_DETAIL_BYTES));

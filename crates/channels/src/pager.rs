@@ -62,7 +62,7 @@ impl Page<'_> {
         match &self.message.subject {
             Subject::Incident(_, incident) => &incident.severity,
             Subject::Summary(summary) => &summary.facts.severity,
-            Subject::Review(_) | Subject::Test => &Severity::Low,
+            Subject::Review(_) | Subject::Warning | Subject::Test => &Severity::Low,
         }
     }
 }
@@ -96,6 +96,7 @@ pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message,
             pager.page(client, &Page { action, key, message }, now).await
         }
         Subject::Review(_) => skipped("A pager gets no weekly review"),
+        Subject::Warning => skipped("A pager gets no warning"),
         Subject::Test => {
             let opened = pager.page(client, &test_page(Action::Trigger), now).await;
             if !opened.is_accepted() {

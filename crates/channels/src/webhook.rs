@@ -178,6 +178,7 @@ fn payload(message: &Message) -> Value {
         Subject::Incident(event, incident) => (json!(event), &**incident, content.text.clone()),
         Subject::Summary(summary) => (json!("summary"), &*summary.facts, content.plain_text()),
         Subject::Review(_) => (json!("weekly_review"), &none, content.plain_text()),
+        Subject::Warning => (json!("warning"), &none, content.text.clone()),
         Subject::Test => (json!("test"), &none, content.text.clone()),
     };
     // The lines of a summary need the room of the changes and of long texts.
@@ -246,7 +247,7 @@ fn payload(message: &Message) -> Value {
     match message.subject {
         Subject::Incident(event, _) => payload["fields"] = fields(event, incident, &content),
         Subject::Summary(_) => payload["fields"] = fields(EventKind::Opened, incident, &content),
-        Subject::Review(_) | Subject::Test => {}
+        Subject::Review(_) | Subject::Warning | Subject::Test => {}
     }
     for (member, url) in [("url", &message.link), ("approvalUrl", &incident.approval_link)] {
         if let Some(url) = content::link(url.as_deref()) {

@@ -177,8 +177,18 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     tokio::spawn(async move { state.log_rules.follow(&followed, &state.writer).await });
     let (state, followed) = (app.clone(), catalog.clone());
     tokio::spawn(async move {
-        lost_state::report(&state_secrets, &followed, &state.writer, &state.notifications.cluster).await;
+        let reporter = lost_state::Reporter {
+            secrets: &state_secrets,
+            catalog: &followed,
+            source: &*state.source,
+            writer: &state.writer,
+            cluster: &state.notifications.cluster,
+            started_at: writes_records.then_some(started),
+        };
+        reporter.run().await;
     });
+    let directory = app.notifications.clone();
+    tokio::spawn(async move { directory.store.follow().await });
     tokio::spawn(update_catalog_by_time(catalog, Timestamp::now));
     tokio::spawn(clean_up_rate_limits(app.clone()));
     if let Some(single_sign_on) = app.access.single_sign_on.clone() {

@@ -2,6 +2,7 @@
 //! leader gives their incidents a number and a status, and resolves and reopens them.
 
 mod alertmanager;
+mod expiry;
 mod intake;
 
 pub use alertmanager::Alertmanager;
@@ -13,6 +14,8 @@ use crate::{
     runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler},
 };
 use alertmanager::ListingError;
+use expiry::ExpiryTimers;
+use jiff::SignedDuration;
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{
     access::audit::Author,
@@ -39,6 +42,7 @@ const NOT_LISTED: &str = "Opsdeck cannot ask Alertmanager, so silenced alerts do
 pub(crate) struct Alerts {
     pub relocation: Option<Arc<Relocation>>,
     pub alertmanager: Option<Alertmanager>,
+    pub expiry: ExpiryTimers,
 }
 
 impl Reconciler for Alerts {
@@ -49,7 +53,8 @@ impl Reconciler for Alerts {
 
     async fn follow(&self, context: &Context, snapshot: &Snapshot, changed: Changed<'_>, queue: &mut Keys) {
         let Some(changed) = changed else {
-            let has_next = |issue: &Issue| lifecycle::next(issue, context.now()).is_some();
+            self.expiry.forget_deleted(snapshot);
+            let has_next = |issue: &Issue| lifecycle::next(issue, SignedDuration::ZERO, context.now()).is_some();
             return queue.recheck_incidents(context, snapshot, has_next).await;
         };
         queue.add_incidents(changed, Self::INPUTS, snapshot);
@@ -60,9 +65,10 @@ impl Reconciler for Alerts {
         for _ in 0..MAX_WRITES {
             let (snapshot, now) = (context.catalog.snapshot(), context.now());
             let Some(issue) = snapshot.believed_issue(address) else {
+                self.expiry.forget(address);
                 break;
             };
-            let Some(step) = lifecycle::next(issue, now) else {
+            let Some(step) = lifecycle::next(issue, self.expiry.remaining(address, issue, now), now) else {
                 break;
             };
             if matches!(step, lifecycle::Next::Transition(..)) && needs_manual_resolution(issue, snapshot.aiops()) {

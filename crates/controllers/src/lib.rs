@@ -193,12 +193,13 @@ impl Setup {
             Name::Notifications => Box::new(notifications::Notifications {
                 directory: self.directory.clone(),
                 git_secrets: git_secrets.to_vec(),
-                has_all_incidents: true,
+                memory_mark: None,
                 escalates: self.selected.contains(&Name::Escalations),
             }),
             Name::Alerts => Box::new(alerts::Alerts {
                 alertmanager: self.alertmanager.take(),
                 relocation: self.relocation.clone(),
+                ..Default::default()
             }),
             Name::Escalations => Box::new(escalations::Escalations::new(self)),
             Name::Slos => Box::new(slos::Objectives::new(self)),

@@ -1,6 +1,7 @@
 //! Finds the problems of the installation.
 
 use crate::{
+    notifications::Directory,
     retention::{self, usage},
     runtime::Statuses,
 };
@@ -19,7 +20,10 @@ use opsdeck_domain::{
     },
     maintenance::{records, retention::usage::is_high},
     monitoring::slo,
-    notifications::silences,
+    notifications::{
+        silences,
+        warnings::{MAX_WARNINGS, Refusal},
+    },
     storage::object,
 };
 use opsdeck_macros::OpaqueDebug;
@@ -49,6 +53,7 @@ pub struct Replica<'a> {
     pub stores_in_cluster: bool,
     pub controllers: &'a Statuses,
     pub fixes: &'a fixes::Settings,
+    pub notifications: &'a Directory,
     pub retention: &'a retention::Settings,
     pub log_rules: &'a RuleStore,
     pub silences: &'a SilenceStore,
@@ -73,6 +78,7 @@ pub fn of(replica: &Replica<'_>) -> Vec<Warning> {
             .clone()
             .map(|message| warning(WarningKind::Controller, message)),
     );
+    warnings.extend(paging_warnings(replica));
     warnings.extend(storage_warning(replica));
     warnings.extend(silence_warning(replica));
     warnings.extend(rule_warning(replica));
@@ -103,6 +109,17 @@ fn access_warning(replica: &Replica<'_>, message: &Phrase) -> Warning {
         pod: replica.pod.clone(),
         ..warning(WarningKind::Access, message.clone())
     }
+}
+
+/// Names the senders and the pagers whose requests are refused.
+fn paging_warnings(replica: &Replica<'_>) -> Vec<Warning> {
+    let refusals = replica.notifications.refusals(replica.snapshot, replica.now);
+    let (alerts, pages): (Vec<_>, Vec<_>) = refusals.iter().partition(|it| matches!(it, Refusal::Alerts { .. }));
+    let mut warnings = Vec::new();
+    for (kind, refusals) in [(WarningKind::Alerts, alerts), (WarningKind::Channel, pages)] {
+        warnings.extend(refusals.iter().take(MAX_WARNINGS).map(|it| warning(kind, it.phrase())));
+    }
+    warnings
 }
 
 fn silence_warning(replica: &Replica<'_>) -> Option<Warning> {

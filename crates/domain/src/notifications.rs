@@ -14,6 +14,7 @@
 //! | [`pagers`] | Whether an alert must ring, and what is sent for that |
 //! | [`outbox`] | Turns the events into stored deliveries |
 //! | [`channels`] | Which channels are on, and the state that replicas share |
+//! | [`warnings`] | Who learns that pages or alerts are refused |
 //! | [`view`] | Who was told, or why nobody was |
 
 pub mod channels;
@@ -27,3 +28,4 @@ pub mod routing;
 pub mod silences;
 pub mod texts;
 pub mod view;
+pub mod warnings;

@@ -16,7 +16,7 @@ use kube::{
     api::{Patch, PatchParams, PostParams},
 };
 use memory::{Fill, Memory, Step};
-use opsdeck_domain::incidents::lifecycle::lost_state::Loss;
+use opsdeck_domain::incidents::lifecycle::lost_state::{Content, Loss};
 use opsdeck_macros::OpaqueDebug;
 use serde_json::{Value, json};
 use std::{
@@ -48,8 +48,8 @@ pub(crate) struct Reading {
 
 impl StateSecrets {
     /// Starts to keep a copy of a Secret in the namespace of the server.
-    pub(crate) fn keep(&self, name: &str) {
-        lock(&self.memories).entry(name.to_owned()).or_default();
+    pub(crate) fn keep(&self, name: &str, content: Option<Content>) {
+        lock(&self.memories).entry(name.to_owned()).or_default().content = content;
     }
 
     /// Lets this replica write a copy back at once while it leads.
@@ -71,6 +71,16 @@ impl StateSecrets {
         damaged
             .map(|(name, memory)| (name.clone(), mem::take(&mut memory.losses)))
             .collect()
+    }
+
+    /// Returns each Secret once that had no data at the start, and that nobody has written back.
+    /// It is new, or was emptied while no pod ran.
+    pub fn take_unused(&self) -> Vec<(String, Content)> {
+        let (mut memories, now) = (lock(&self.memories), Instant::now());
+        let unused = memories
+            .iter_mut()
+            .filter_map(|(name, memory)| Some((name.clone(), memory.take_unused(now)?)));
+        unused.collect()
     }
 
     /// Returns how often this replica has found a Secret emptied.
@@ -122,8 +132,13 @@ impl StateSecrets {
         request: impl Future<Output = kube::Result<Secret>>,
     ) -> kube::Result<Secret> {
         let sent = Instant::now();
+        // A read can overtake the response, and would then find data.
+        let is_first = self.with(name, |memory| memory.has_seen_no_data()) == Some(true);
         let written = request.await?;
         self.with(name, |memory| {
+            if is_first {
+                memory.note_first_write();
+            }
             memory.observe(Some(&written), sent, Instant::now(), false);
         });
         Ok(written)

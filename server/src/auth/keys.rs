@@ -237,6 +237,16 @@ impl KeyDigest {
         hex::encode(&self.0[..6])
     }
 
+    /// Returns a hash that recognizes a key after its removal. It is of no use as a `keyHash`, and
+    /// too long for a stranger to find another text with it.
+    fn sender_id(&self) -> String {
+        hex::encode(
+            Sha256::new_with_prefix("sender of alerts")
+                .chain_update(self.0)
+                .finalize(),
+        )
+    }
+
     /// Parses the `keyHash` of an entry.
     fn parse(text: &str) -> Option<Self> {
         let mut bytes = [0; 32];
@@ -250,6 +260,16 @@ impl KeyDigest {
 impl Key {
     pub fn id(&self) -> String {
         self.digest.id()
+    }
+
+    /// Identifies the key in the stored list of the senders of alerts.
+    pub(crate) fn sender_id(&self) -> String {
+        self.digest.sender_id()
+    }
+
+    /// Returns the [`Self::sender_id`] of a text, whether or not that is a valid key.
+    pub(crate) fn sender_id_of(text: &str) -> String {
+        KeyDigest::of(text).sender_id()
     }
 
     /// Identifies the key under any name. Tenants can read it in the record of a fix, so it has

@@ -18,7 +18,8 @@ pub fn is_configured(keys: &KeySet) -> bool {
     keys.iter().any(|key| key.signer.is_some())
 }
 
-/// Returns the key that has signed the body. Signatures are compared in constant time.
+/// Returns the key that has signed the body, even an expired one. Signatures are compared in
+/// constant time.
 pub fn verify<'a>(keys: &'a KeySet, headers: &HeaderMap, body: &[u8], now: Timestamp) -> Option<&'a Key> {
     let signature = hex::decode(headers.get(HEADER)?).ok()?;
     // Users choose the name of the header with the timestamp, or send none.
@@ -30,7 +31,7 @@ pub fn verify<'a>(keys: &'a KeySet, headers: &HeaderMap, body: &[u8], now: Times
     let timestamps = timestamps.filter_map(|(_, value)| value.to_str().ok().filter(is_current));
     let prefixes = timestamps.take(MAX_TIMESTAMPS).map(|timestamp| format!("{timestamp}:"));
     let prefixes: Vec<_> = prefixes.chain([String::new()]).collect();
-    keys.iter().filter(|key| !key.is_expired(now)).find(|key| {
+    keys.iter().find(|key| {
         prefixes.iter().any(|prefix| {
             let mac = key
                 .signer

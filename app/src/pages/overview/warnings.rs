@@ -39,7 +39,8 @@ pub(crate) fn section(warning: &Warning) -> &'static str {
         WarningKind::Storage => "retention",
         WarningKind::Controller => "controllers",
         WarningKind::Namespace => "cluster",
-        WarningKind::Records => "notifications",
+        WarningKind::Records | WarningKind::Channel => "notifications",
+        WarningKind::Alerts => "alerts",
         WarningKind::Access => "access",
     }
 }

@@ -98,7 +98,10 @@ async fn status(id: &'static str, data: Data) -> Status {
         .unwrap_or_else(|error| (Level::Unknown, capitalize(&error.message)));
     let all = data.warnings.get().await.map(|list| list.items).unwrap_or_default();
     let warned = all.iter().find(|it| warnings::section(it) == id).map(|it| {
-        let level = if it.kind == WarningKind::Access {
+        let level = if matches!(
+            it.kind,
+            WarningKind::Access | WarningKind::Alerts | WarningKind::Channel
+        ) {
             Level::Broken
         } else {
             Level::Limited

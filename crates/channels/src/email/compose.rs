@@ -23,7 +23,7 @@ pub(super) fn mail(
     let domain = from.email.domain();
     let incident = match &message.subject {
         Subject::Incident(_, facts) => Some(&**facts),
-        Subject::Summary(_) | Subject::Review(_) | Subject::Test => None,
+        Subject::Summary(_) | Subject::Review(_) | Subject::Warning | Subject::Test => None,
     };
     // Prevents out-of-office replies (RFC 3834).
     let auto_submitted = HeaderName::new_from_ascii_str("Auto-Submitted");

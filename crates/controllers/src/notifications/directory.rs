@@ -24,19 +24,21 @@ use opsdeck_domain::{
             render::Sender,
             weekly::Schedule,
         },
+        warnings::{self, Refusal},
     },
     storage::object::whole_second,
 };
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{Issue, NotificationPolicy, StringMap, Typed as _, moment};
 use opsdeck_store::{
-    catalog::Snapshot,
+    catalog::{Mark, Snapshot},
     fixes::FixStore,
     lock,
     notifications::{ChannelStore, SecretCache},
     source::{BoxError, kubernetes::operator_namespace},
 };
 use std::{
+    collections::BTreeSet,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -185,6 +187,17 @@ impl Directory {
         self.installation.reconcile(&mut state, &definitions, able_since, now);
         let route = |definition| self.installation.route(definition, &state);
         definitions.into_iter().filter_map(route).collect()
+    }
+
+    /// Returns the ids of all channels, whether or not they are on.
+    pub(super) fn channel_ids(&self, snapshot: &Snapshot) -> BTreeSet<String> {
+        self.definitions(snapshot).into_iter().map(Definition::id).collect()
+    }
+
+    /// Returns the senders and the pagers whose requests are refused, in any replica.
+    pub fn refusals(&self, snapshot: &Snapshot, now: Timestamp) -> Vec<Refusal> {
+        let open = snapshot.believed_issues_with(&[Mark::Open]);
+        warnings::refusals(&self.store.senders(), open, &self.channel_ids(snapshot), now)
     }
 
     /// Returns when Opsdeck first ran in this cluster. None for the embedded store.

@@ -3,12 +3,13 @@
 //! The usual controllers run on a copy of the incidents in memory, so rules, silences and storm
 //! limits hold. The copies are then stored with their deliveries, and the leader repeats none.
 
-use super::{Directory, Notifications};
+use super::{Directory, Notifications, marks};
 use crate::{
     Name,
     alerts::{Alerts, Intake, Stored},
     runtime::{Context, Controller, Environment, MIN_OUTAGE, MemoryStore, Runtime},
 };
+use jiff::Timestamp;
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::incidents::{
     lifecycle::write_outage::{self, WriteOutage},
@@ -33,6 +34,8 @@ const MAX_ATTEMPTS: usize = 30;
 struct Copies<'a> {
     context: &'a Context,
     store: Arc<MemoryStore>,
+    /// Tells the keys and the messages of this outage from those of a lost one.
+    mark: Timestamp,
     /// The objects of the cluster at the start.
     originals: Arc<Snapshot>,
     /// The Issues of the cluster that this replica has begun to write.
@@ -42,8 +45,10 @@ struct Copies<'a> {
 /// Returns when the outage has ended, and its incidents are stored.
 pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: WriteOutage) -> Result<(), BoxError> {
     tracing::error!(%reason, "cannot write, so incidents are sent from memory");
-    let mut copies = Copies::new(context, &directory.cluster, reason).await?;
-    let (originals, since) = (copies.originals.clone(), context.now().checked_sub(MIN_OUTAGE)?);
+    let since = context.now().checked_sub(MIN_OUTAGE)?;
+    let mark = marks::failure(context, directory, since).await.mark();
+    let mut copies = Copies::new(context, &directory.cluster, reason, mark).await?;
+    let originals = copies.originals.clone();
     let namespace = originals.own_namespace();
     let issues = originals.objects::<Issue>().filter(|it| it.namespace() == namespace);
     let changes = reason.open(&directory.cluster, namespace, issues, since);
@@ -54,6 +59,9 @@ pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: W
     for _ in 0..MAX_ATTEMPTS {
         copies.send_until_writable(directory).await;
         if copies.store_all(&outage).await {
+            // The leader ends the alerts of a follower only if it learns their keys. A failed write
+            // is repeated with the next change of the state.
+            let _ = directory.store.update(|_| {}).await;
             return Ok(());
         }
     }
@@ -61,10 +69,11 @@ pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: W
 }
 
 impl<'a> Copies<'a> {
-    async fn new(context: &'a Context, cluster: &str, outage: WriteOutage) -> Result<Self, BoxError> {
+    async fn new(context: &'a Context, cluster: &str, outage: WriteOutage, mark: Timestamp) -> Result<Self, BoxError> {
         let (originals, catalog) = (context.catalog.snapshot(), Arc::new(Catalog::new(0)));
         catalog.set_own_namespace(originals.own_namespace());
-        let source = Arc::new(Embedded::in_memory(catalog.clone(), cluster)?);
+        // The id of a message derives from the UID of its incident, and receivers drop a known id.
+        let source = Arc::new(Embedded::in_memory(catalog.clone(), &format!("{cluster}/{mark}"))?);
         source.set_clock(context.clock.clone());
         let issues = write_outage::needed(originals.believed_issues());
         let mut objects = Vec::from_iter(issues.iter().map(|issue| json!(issue)));
@@ -85,6 +94,7 @@ impl<'a> Copies<'a> {
         Ok(Self {
             context,
             store,
+            mark,
             originals,
             claimed: BTreeSet::new(),
         })
@@ -103,7 +113,7 @@ impl<'a> Copies<'a> {
         let notifications: Box<dyn Controller> = Box::new(Notifications {
             directory: directory.clone(),
             git_secrets: Vec::new(),
-            has_all_incidents: false,
+            memory_mark: Some(self.mark),
             escalates: false,
         });
         let controllers = vec![

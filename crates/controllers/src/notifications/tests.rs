@@ -1,3 +1,4 @@
+mod outages;
 mod paging;
 mod refusals;
 
@@ -54,7 +55,7 @@ async fn lead(harness: &mut Harness) {
     harness.start(Notifications {
         directory: Arc::new(directory()),
         git_secrets: Vec::new(),
-        has_all_incidents: true,
+        memory_mark: None,
         escalates: true,
     });
     harness.run_for(1).await;
@@ -205,7 +206,7 @@ async fn heartbeat_needs_diagnosis_and_delivery() {
         harness.start(Notifications {
             directory: directory.clone(),
             git_secrets: Vec::new(),
-            has_all_incidents: true,
+            memory_mark: None,
             escalates: true,
         });
         let fallback = harness.runtime().statuses().fallback;

@@ -20,7 +20,7 @@ use opsdeck_store::{
 use std::{
     collections::BTreeMap,
     mem,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Mutex, OnceLock, Weak},
     time::Duration,
 };
 use tokio::time::Instant;
@@ -37,6 +37,8 @@ type RefusedAlerts = BTreeMap<(Severity, AlertId, bool), (Alert, Scope, Instant)
 pub struct Fallback {
     /// The last reason, and the time of the first failure.
     failure: Mutex<Option<(WriteOutage, Instant)>>,
+    /// The first failure of this process that has stopped all writes.
+    first_failure: OnceLock<Instant>,
     store: Mutex<Weak<MemoryStore>>,
     /// By the namespace of their object.
     alerts: Mutex<BTreeMap<String, RefusedAlerts>>,
@@ -67,6 +69,14 @@ impl Fallback {
         let earlier = failure.filter(|(reason, _)| *reason != WriteOutage::Forbidden);
         let since = earlier.map_or_else(Instant::now, |(_, since)| since);
         *failure = reason.map(|reason| (reason, since));
+        if reason.is_some_and(|reason| reason != WriteOutage::Forbidden) {
+            self.first_failure.get_or_init(|| since);
+        }
+    }
+
+    /// Returns the time since writes first failed in this process, also if they work by now.
+    pub(crate) fn since_first_failure(&self) -> Option<Duration> {
+        self.first_failure.get().map(Instant::elapsed)
     }
 
     /// Follows a source that needs no Lease. Otherwise the election does that.

@@ -7,6 +7,7 @@ pub(crate) mod inventory;
 pub mod listing;
 pub mod notes;
 pub mod payload;
+pub mod senders;
 pub(crate) mod stale;
 pub mod stored;
 pub mod subject;

@@ -5,7 +5,7 @@ pub mod status;
 use crate::{
     access::audit::{AuditAction, AuditEntry, Author},
     formats::{duration, text::shorten},
-    incidents::record::owners,
+    incidents::{alerts::senders::Senders, record::owners},
     masking::mask_urls,
     notifications::{
         record::{DeliveryRecord, open_keys::OpenKeys},
@@ -106,6 +106,15 @@ pub struct SharedState {
     last_attempts: BTreeMap<String, Attempt>,
     #[serde(skip_serializing_if = "OpenKeys::is_empty")]
     pub open_keys: OpenKeys,
+    /// The time at which a leader last began with a successful write. The keys of pages from memory
+    /// derive from it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writable_at: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Senders::is_empty")]
+    pub senders: Senders,
+    /// By channel, the text that announces the end of each warning that the channel has got.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub warned: BTreeMap<String, BTreeSet<String>>,
     /// The planned time of the last weekly review, by channel.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub reviewed_at: BTreeMap<String, Timestamp>,
@@ -208,6 +217,7 @@ impl Installation {
         let ids: BTreeSet<_> = channels.iter().map(|channel| channel.id()).collect();
         state.last_attempts.retain(|id, _| ids.contains(id));
         state.reviewed_at.retain(|id, _| ids.contains(id));
+        state.warned.retain(|id, told| ids.contains(id) && !told.is_empty());
     }
 
     /// Returns None for a channel that is off in the reconciled `state`.

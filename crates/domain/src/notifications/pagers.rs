@@ -12,6 +12,7 @@ mod headline;
 mod holders;
 mod inheritance;
 mod limit;
+pub mod memory_keys;
 mod migration;
 mod need;
 mod requests;
@@ -70,6 +71,8 @@ pub(crate) struct Inputs<'a> {
 pub struct Pagers {
     pub holders: Holders,
     pub open_keys: OpenKeys,
+    /// Set while all incidents are only in memory. See [`memory_keys`].
+    pub memory_mark: Option<Timestamp>,
     /// By the id of the channel.
     limits: BTreeMap<String, PageLimit>,
     /// By channel and key, the time and the incident of the last repetition.

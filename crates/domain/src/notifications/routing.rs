@@ -104,7 +104,7 @@ fn check_rule(rule: &NotificationRule, problem: RoutedProblem<'_>, states: &[Iss
     fn allows<T: PartialEq>(list: &[T], value: &T) -> bool {
         list.is_empty() || list.contains(value)
     }
-    if !allows(&rule.namespaces, &problem.resource.namespace) {
+    if !problem.has_namespace_among(&rule.namespaces) {
         return Err(Mismatch::Namespace);
     }
     if !allows(&rule.resource_kinds, &problem.resource.kind) {

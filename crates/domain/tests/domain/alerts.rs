@@ -5,6 +5,7 @@ mod clusters;
 mod credentials;
 mod instance;
 mod recovery;
+mod senders;
 mod stack;
 mod stale;
 
@@ -108,7 +109,7 @@ impl Store {
         self.now += SignedDuration::from_mins(minutes);
         for at in 0..self.issues.len() {
             loop {
-                let verb = match next(&self.issues[at], self.now) {
+                let verb = match next(&self.issues[at], SignedDuration::ZERO, self.now) {
                     None | Some(Next::WaitUntil(_)) => break,
                     Some(Next::Number) => Verb::Patch(json!({"metadata": {"labels": {NUMBER_LABEL: "INC-1"}}})),
                     Some(Next::Update(verb)) => verb,

@@ -12,6 +12,7 @@ mod responses;
 mod routing;
 mod table;
 mod timing;
+mod warnings;
 mod why;
 
 use jiff::{SignedDuration, Timestamp};

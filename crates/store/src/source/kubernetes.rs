@@ -27,6 +27,7 @@ use kube::{
     api::{ApiResource, DynamicObject, GroupVersionKind},
 };
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError};
+use opsdeck_domain::incidents::lifecycle::lost_state::Content;
 use opsdeck_domain::maintenance::restore::apply_creation_time;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Address, Kind};
@@ -91,8 +92,8 @@ impl Kubernetes {
         let mut tasks = JoinSet::new();
         let state_secrets = StateSecrets::default();
         if let Some(secrets) = secrets {
-            state_secrets.keep(&secrets.fixes);
-            state_secrets.keep(&secrets.notifications);
+            state_secrets.keep(&secrets.fixes, Some(Content::Fixes));
+            state_secrets.keep(&secrets.notifications, None);
             tasks.spawn(
                 state_secrets
                     .clone()

@@ -2,7 +2,7 @@
 
 use super::losses;
 use k8s_openapi::api::core::v1::Secret;
-use opsdeck_domain::incidents::lifecycle::lost_state::Loss;
+use opsdeck_domain::incidents::lifecycle::lost_state::{Content, Loss};
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -29,6 +29,21 @@ pub(super) struct Memory {
     pub times_emptied: u64,
     /// The losses that are not reported yet.
     pub losses: Vec<Loss>,
+    /// None after [`Self::take_unused`] has returned it.
+    pub content: Option<Content>,
+    start: Start,
+}
+
+/// The state in which this process has found the Secret.
+#[derive(Clone, Copy, Default)]
+enum Start {
+    #[default]
+    Unread,
+    WithData,
+    Empty,
+    MissingSince(Instant),
+    /// This process has written the first data.
+    Filled,
 }
 
 /// The variants with a Secret have the copy.
@@ -67,6 +82,11 @@ impl Memory {
             return Step::UseFound;
         }
         let Some((copy, read_at)) = &self.copy else {
+            self.start = match (self.start, found) {
+                (_, Some(_)) => Start::Empty,
+                (Start::MissingSince(at), None) => Start::MissingSince(at),
+                (_, None) => Start::MissingSince(now),
+            };
             return Step::UseFound;
         };
         self.times_emptied += u64::from(self.emptied_at.is_none());
@@ -93,7 +113,28 @@ impl Memory {
         self.emptied_at.is_some_and(|at| now.duration_since(at) >= ALARM_DELAY)
     }
 
+    pub(super) fn has_seen_no_data(&self) -> bool {
+        matches!(self.start, Start::Empty | Start::MissingSince(_))
+    }
+
+    pub(super) fn note_first_write(&mut self) {
+        self.start = Start::Filled;
+    }
+
+    /// Returns the content once, if this process has given the Secret its first data or keeps
+    /// missing it. Until then, an older replica can write its copy back.
+    pub(super) fn take_unused(&mut self, now: Instant) -> Option<Content> {
+        match self.start {
+            Start::Filled => self.content.take(),
+            Start::MissingSince(at) if now.duration_since(at) >= ALARM_DELAY => self.content.take(),
+            _ => None,
+        }
+    }
+
     fn replace_copy(&mut self, found: &Secret, sent: Instant, now: Instant) {
+        if !matches!(self.start, Start::Filled) {
+            self.start = Start::WithData;
+        }
         let was_emptied = self.emptied_at.take().is_some_and(|at| at <= sent);
         self.written_back_at = None;
         let Some((copy, _)) = self.copy.replace((found.clone(), now)) else {

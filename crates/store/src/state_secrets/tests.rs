@@ -42,6 +42,33 @@ fn new_installation_has_nothing_to_restore() {
 }
 
 #[test]
+fn start_without_data_is_reported_once() {
+    let (empty, now) = (secret(20, &[]), Instant::now());
+    let started = |found| {
+        let mut memory = Memory::default();
+        memory.content = Some(Content::Fixes);
+        memory.observe(found, now, now, true);
+        memory
+    };
+    let mut own_fill = started(Some(&empty));
+    own_fill.note_first_write();
+    own_fill.observe(Some(&filled(control(21, 2, &[]), None)), now, now, true);
+    assert_eq!(
+        [(); 2].map(|()| own_fill.take_unused(now)),
+        [Some(Content::Fixes), None]
+    );
+
+    let mut missing = started(None);
+    let times = [now, now + ALARM_DELAY];
+    assert_eq!(times.map(|at| missing.take_unused(at)), [None, Some(Content::Fixes)]);
+
+    // An older replica writes its copy back.
+    let mut restored = started(None);
+    restored.observe(Some(&control(21, 1, &[])), now, now, true);
+    assert!(!restored.has_seen_no_data() && restored.take_unused(now + ALARM_DELAY).is_none());
+}
+
+#[test]
 fn leader_writes_back_at_once() {
     let (copy, empty) = (control(10, 1, &["shop"]), secret(20, &[]));
     let (mut memory, now) = remembering(&copy);

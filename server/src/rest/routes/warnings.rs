@@ -28,6 +28,7 @@ pub(super) fn warnings(request: &ApiRequest) -> Vec<Warning> {
         stores_in_cluster: app.about.source == "kubernetes",
         controllers: &app.controllers,
         fixes: &app.fixes.settings,
+        notifications: &app.notifications,
         retention: &app.retention,
         log_rules: &app.log_rules,
         silences: &app.silences,

@@ -42,7 +42,10 @@ impl Term<'_> {
         self.abandoned.searched_at = Some(now);
         self.pagers.open_keys = self.directory.store.open_keys();
         let suspects = mem::take(&mut self.abandoned.suspects);
-        if !self.settings.has_all_incidents || !self.context.is_current(&[Kind::Issue]) {
+        // While writes fail, an alert without a holder can be that of an incident which a restart
+        // has lost, and which is about to page from memory again.
+        let has_all_incidents = self.settings.memory_mark.is_none() && self.context.fallback.failure().is_none();
+        if !has_all_incidents || !self.context.is_current(&[Kind::Issue]) {
             return;
         }
         let mut held = self.keys_of_unwritten_records(snapshot);

@@ -63,7 +63,7 @@ impl Case {
         self.harness.start(Notifications {
             directory: Arc::new(directory),
             git_secrets: Vec::new(),
-            has_all_incidents: true,
+            memory_mark: None,
             escalates: true,
         });
         self.harness.run_for(1).await;
@@ -311,6 +311,21 @@ async fn refused_requests_follow_corrected_settings() {
     case.edit_policy(case.channel("pager", &right)).await;
     case.harness.run_for(45).await;
     assert_eq!(case.alerts(), ["bank Resolved"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn pause_after_refusals_grows_to_limit() {
+    let case = Case::new(Vendor::PagerDuty, "").await;
+    case.pager.set_mode(Mode::Status(400));
+    case.open("bank").await;
+    case.harness.run_for(50).await;
+    assert_eq!(case.pager.requests().len(), 3);
+    case.skip_minutes(60).await;
+    case.skip_minutes(14).await;
+    assert_eq!(case.pager.requests().len(), 4);
+    case.pager.set_mode(Mode::Normal);
+    case.skip_minutes(1).await;
+    assert_eq!(case.alerts(), ["bank Open"]);
 }
 
 #[tokio::test(start_paused = true)]

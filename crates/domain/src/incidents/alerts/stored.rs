@@ -105,6 +105,11 @@ pub fn state(issue: &Issue) -> Option<AlertState> {
     })
 }
 
+/// Returns when the firing alerts end, unless their sender repeats one.
+pub fn expires_at(issue: &Issue) -> Option<Timestamp> {
+    AlertRecord::of(issue)?.expires_at()
+}
+
 /// Returns the alerts whose details are stored, the firing ones first.
 pub fn alerts(issue: &Issue) -> Vec<IncidentAlert> {
     let details = AlertRecord::of(issue).into_iter().flat_map(|record| record.details);

@@ -8,12 +8,19 @@ use crate::{
         origin::LOST_STATE_CAUSE,
         status::{detected, detected_at_creation, is_open, resolved},
     },
-    storage::object::{self, MANAGED_BY_LABEL, MANAGER},
+    storage::{
+        imported,
+        object::{self, MANAGED_BY_LABEL, MANAGER},
+    },
 };
 use jiff::Timestamp;
-use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, AuditEvent, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
-use std::fmt;
+use std::{collections::BTreeSet, fmt};
+
+/// The audit events of what only the Secret of the fixes has stored.
+const FIXES_EVENTS: [&str; 3] = ["fixes_frozen", "silence_created", "log_rule_saved"];
+const KEY_EVENT: &str = "key_created";
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Loss {
@@ -25,6 +32,23 @@ pub enum Loss {
     Silences(usize),
     LogRules(usize),
     Channels,
+    /// No replica has a copy that tells what the Secret had beside the signing key.
+    Settings,
+}
+
+/// The part of the state that a Secret has. That of the channels is missing here, because the
+/// manual has people delete it for a restore.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Content {
+    Keys,
+    Fixes,
+}
+
+/// The signs in the stored objects that Opsdeck has run here before this process.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct EarlierUse {
+    has_keys: bool,
+    has_fixes: bool,
 }
 
 /// The changes of the incident's explanation. Each replica adds and removes only its own parts.
@@ -45,7 +69,47 @@ impl fmt::Display for Loss {
             Self::Silences(count) => write!(f, "Lost silences: {count}."),
             Self::LogRules(count) => write!(f, "Lost log rules: {count}."),
             Self::Channels => f.write_str("The state of the channels is lost, so pager alerts may stay open."),
+            Self::Settings => f.write_str("Any freezes, silences and log rules have ended."),
         }
+    }
+}
+
+impl EarlierUse {
+    /// `has_signatures` tells whether an Issue was signed before `started_at`. The objects of an
+    /// import and those of the ChatCLI operator say nothing about this installation.
+    pub fn of<'a>(
+        issues: impl Iterator<Item = &'a Issue>,
+        events: impl Iterator<Item = &'a AuditEvent>,
+        has_signatures: bool,
+        started_at: Timestamp,
+    ) -> Self {
+        let started_at = object::whole_second(started_at);
+        let (mut has_incidents, mut has_import) = (false, false);
+        for issue in issues {
+            has_import |= imported::is_copy(issue);
+            has_incidents |=
+                !imported::is_copy(issue) && object::is_managed(issue) && issue.created_or_zero() < started_at;
+        }
+        // An import does not mark audit events.
+        let earlier = events.filter(|event| !has_import && event.created_or_zero() < started_at);
+        let types = BTreeSet::from_iter(earlier.map(|event| event.spec.event_type.as_str()));
+        let has_fixes = has_signatures || FIXES_EVENTS.iter().any(|it| types.contains(it));
+        Self {
+            has_keys: has_fixes || has_incidents || types.contains(KEY_EVENT),
+            has_fixes,
+        }
+    }
+
+    /// Returns the explanation for a Secret that had no data at the start of the process, or None
+    /// if it is just new.
+    pub fn describe(self, secret: &str, content: Content) -> Option<String> {
+        let (was_used, [first, second]) = match content {
+            Content::Keys => (self.has_keys, [Loss::ApiKeys, Loss::AdminKey]),
+            Content::Fixes => (self.has_fixes, [Loss::SigningKey, Loss::Settings]),
+        };
+        was_used.then(|| {
+            format!("The Secret {secret} was emptied while no pod ran. {first} {second} Restore it from your backup.")
+        })
     }
 }
 

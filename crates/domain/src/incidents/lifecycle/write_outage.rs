@@ -103,16 +103,20 @@ impl WriteOutage {
         self,
         cluster: &str,
         namespace: &str,
-        mut issues: impl Iterator<Item = &'a Issue>,
+        issues: impl Iterator<Item = &'a Issue>,
         since: Timestamp,
     ) -> [Change; 2] {
-        // All replicas derive the same name, so a pager makes one alert of their pages.
-        let previous = issues.find(|issue| origin::cause(issue) == Some(WRITE_OUTAGE_CAUSE));
-        let name = issue_name("opsdeck-cannot-write", &[cluster, previous.map_or("", Issue::name)]);
-        let status = detected_at_creation(since);
-        let address = Address::new(Kind::Issue, namespace, name);
+        let (address, status) = (address(cluster, namespace, issues), detected_at_creation(since));
         [Verb::Create(self.manifest(cluster)), status].map(|verb| Change::unconditional(address.clone(), verb))
     }
+}
+
+/// Returns the address of the incident about the next outage. All replicas derive the same, so a
+/// pager makes one alert of their pages. `issues` are those of `namespace`, newest first.
+pub fn address<'a>(cluster: &str, namespace: &str, mut issues: impl Iterator<Item = &'a Issue>) -> Address {
+    let previous = issues.find(|issue| origin::cause(issue) == Some(WRITE_OUTAGE_CAUSE));
+    let name = issue_name("opsdeck-cannot-write", &[cluster, previous.map_or("", Issue::name)]);
+    Address::new(Kind::Issue, namespace, name)
 }
 
 /// Returns the status that ends the incident of an outage.

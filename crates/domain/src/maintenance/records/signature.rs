@@ -42,6 +42,19 @@ pub fn is_signed(key: &str) -> bool {
     [keys::DELIVERIES, keys::DRILLED, keys::IMPACT, keys::REMINDERS].contains(&key) || keys::is_of_explanations(key)
 }
 
+/// Returns whether a server has signed the records of an Issue before a time, with whichever key.
+/// An import signs with the key that it finds, so its Issues do not count.
+pub fn was_signed_before(metadata: &ObjectMeta, time: Timestamp) -> bool {
+    let Some(annotations) = &metadata.annotations else {
+        return false;
+    };
+    // The serial is the time of the signature.
+    let serial = annotations
+        .get(keys::SIGNATURE)
+        .and_then(|it| it.split(' ').next()?.parse::<i64>().ok());
+    serial.is_some_and(|serial| serial < time.as_microsecond()) && !annotations.contains_key(keys::IMPORTED_AT)
+}
+
 /// The mark of an import keeps messages from being sent. An import may lack the key, so the mark
 /// counts without a signature until the Issue has a record.
 fn is_covered(key: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Chooses the key of a new alert, and turns the requests of the table into entries for the lanes.
 
 use super::{
-    Inputs, Pagers,
+    Inputs, Pagers, memory_keys,
     need::Need,
     table::{AlertRequest, Answer, Facts, Ring, Row, Step},
 };
@@ -17,6 +17,7 @@ use crate::{
         routing::{route::Route, takes_ends},
     },
 };
+use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
 
 /// The event and the subject under which a page is worded.
@@ -57,6 +58,21 @@ impl Entries<'_> {
         pagers: &mut Pagers,
     ) -> AlertKey {
         let (issue, now) = (self.inputs.incident.issue, self.inputs.now);
+        let mut plain = if self.is_notice {
+            affected::key(issue, self.route)
+        } else {
+            self.own_key()
+        };
+        let mark = pagers.memory_mark.or(memory_keys::mark_of_refused(issue, now));
+        if mark.is_some() {
+            // Nothing else tells the next process whether the outage has become worse.
+            plain = plain.with_suffix(&facts.outage.severity);
+            if ring == Ring::NoAlert
+                && let Some(key) = self.lost_key(&plain, pagers)
+            {
+                return key;
+            }
+        }
         let limit = pagers.limit(&self.route.id);
         // A refused page has passed the limit already.
         let was_admitted = ring == Ring::Refused && former.is_some_and(|alert| alert.key.batch().is_none());
@@ -66,23 +82,30 @@ impl Entries<'_> {
             None
         } else {
             let id = self.entry(EventKind::Opened, EntrySubject::Incident).id;
-            limit.admit(&id, (issue, &facts.outage.severity), self.route, now)
+            limit.admit(&id, (issue, &facts.outage.severity), self.route, mark.is_some(), now)
         };
         match batch {
             Some(batch) => AlertKey::of_summary(batch).in_installation(&self.route.installation),
-            None => self.unused_key(pager, pagers),
+            None => self.unused_key(&plain, mark, pager, pagers),
         }
     }
 
-    /// Returns the key of the incident or the notice, with a suffix if an alert can be open under
-    /// that.
-    fn unused_key(&self, pager: &Pager, pagers: &Pagers) -> AlertKey {
-        let (channel, issue, now) = (&self.route.id, self.inputs.incident.issue, self.inputs.now);
-        let plain = if self.is_notice {
-            affected::key(issue, self.route)
-        } else {
-            self.own_key()
+    /// Returns the key with which an earlier process has just paged for this incident from memory.
+    /// Otherwise each crash would page again.
+    fn lost_key(&self, plain: &AlertKey, pagers: &Pagers) -> Option<AlertKey> {
+        let (channel, open_keys) = (&self.route.id, &pagers.open_keys);
+        let is_recent = |at| self.inputs.now.duration_since(at) < memory_keys::PERIOD;
+        let is_lost = |key: &&AlertKey| {
+            key.is_suffixed(plain)
+                && open_keys.triggered_at(channel, key).is_some_and(is_recent)
+                && pagers.holders.of_key(channel, key).next().is_none()
         };
+        open_keys.unresolved(channel).find(is_lost).cloned()
+    }
+
+    /// Returns the plain key with its mark, or with the time if an alert can be open under that.
+    fn unused_key(&self, plain: &AlertKey, mark: Option<Timestamp>, pager: &Pager, pagers: &Pagers) -> AlertKey {
+        let (channel, issue, now) = (&self.route.id, self.inputs.incident.issue, self.inputs.now);
         let is_taken = |key: &AlertKey| {
             let is_held = |alert: &PagerAlert| alert.key.id() == key.id() && !alert.is_unknown(now);
             let is_ending = |entry: &Entry| {
@@ -93,7 +116,11 @@ impl Entries<'_> {
                 || self.record.pending().any(is_ending)
                 || pagers.holders.is_held_by_others(channel, key, issue)
         };
-        let mut key = plain.clone().in_installation(&self.route.installation);
+        let first = match mark {
+            Some(mark) => plain.clone().with_suffix(mark.as_second()),
+            None => plain.clone(),
+        };
+        let mut key = first.in_installation(&self.route.installation);
         let mut second = now.as_second();
         while is_taken(&key) {
             key = (plain.clone().with_suffix(second)).in_installation(&self.route.installation);

@@ -53,11 +53,15 @@ impl PageLimit {
     }
 
     /// Returns None if the entry `id` gets an alert of its own. Less severe pages do not count.
+    ///
+    /// An incident in memory waits for a summary only in a storm, because the next process could
+    /// not derive the key of that summary, and would page again.
     pub(super) fn admit(
         &mut self,
         id: &str,
         (issue, severity): (&Issue, &Severity),
         route: &Route,
+        is_in_memory: bool,
         now: Timestamp,
     ) -> Option<Batch> {
         self.follow_clock(now);
@@ -74,7 +78,8 @@ impl PageLimit {
             severity: severity.clone(),
             cause: origin::cause(issue).unwrap_or(&issue.spec.signal_type).to_owned(),
         };
-        let stands_alone = !route.groups_pages || origin::has_own_cause(issue) || origin::is_call_for_help(issue);
+        let stands_alone =
+            !route.groups_pages || is_in_memory || origin::has_own_cause(issue) || origin::is_call_for_help(issue);
         if self.has_room(&page, stands_alone) {
             self.recent.push(page);
             return None;

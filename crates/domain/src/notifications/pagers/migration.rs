@@ -89,6 +89,7 @@ pub(super) fn adopt_from_operator(record: &mut DeliveryRecord, inputs: &Inputs<'
         outage: situation.outage,
         triggered_at: None,
         rang_at: Some(now),
+        refused_since: None,
     });
     record.pagers.insert(route.id.clone(), pager);
 }
@@ -127,6 +128,7 @@ fn adopt(record: &mut DeliveryRecord, incident: &Incident<'_>, route: &Route, no
         state,
         triggered_at: None,
         rang_at: None,
+        refused_since: None,
     });
     record.pagers.insert(channel.clone(), pager);
 }

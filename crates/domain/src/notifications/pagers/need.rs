@@ -230,8 +230,13 @@ impl Situation {
 /// Returns the part of an outage that a channel is responsible for. A policy of the whole cluster
 /// can have the pager of an affected team, which its rules or its owners then tell.
 pub(super) fn concern<'a>(issue: &'a Issue, joined: &'a [&'a Issue], route: &Route) -> Concern<'a> {
-    let is_for_cause =
-        selects_namespace(route, &issue.spec.resource.namespace) && owners::selects(&route.owners, issue);
+    let (namespace, is_owner) = (&issue.spec.resource.namespace, owners::selects(&route.owners, issue));
+    // A pager for Opsdeck's namespace selects none of the teams that a node affects. The
+    // acknowledgement of any one of them would stop it.
+    if namespace.is_empty() && route.namespaces.is_none() && is_owner && selects_namespace(route, issue.namespace()) {
+        return Concern::cluster_wide(issue, joined);
+    }
+    let is_for_cause = selects_namespace(route, namespace) && is_owner;
     let whole = if route.namespaces.is_none() && is_for_cause {
         Concern::cluster_wide(issue, joined)
     } else {

@@ -19,6 +19,9 @@ use jiff::{SignedDuration, Timestamp};
 pub(super) const REPEAT_INTERVAL: SignedDuration = SignedDuration::from_mins(15);
 /// The shortest time between two triggers for a failure that keeps returning.
 const RETURN_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
+/// A proxy or the pager itself can refuse a single request. The pause after a refusal is as long as
+/// the refusals have lasted, from this time up to [`REPEAT_INTERVAL`].
+const FIRST_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(15);
 
 /// The present state, as far as one alert depends on it.
 #[derive(Clone, Debug)]
@@ -192,11 +195,12 @@ fn with_answer(mut alert: PagerAlert, facts: &Facts) -> Option<PagerAlert> {
     match (alert.state, facts.answer) {
         (AlertState::Unsent, Answer::Dropped) => return None,
         (AlertState::Unsent, Answer::Accepted(at)) => {
-            alert.rang_at = Some(at);
+            (alert.rang_at, alert.refused_since) = (Some(at), None);
             alert.set_triggered(at, facts);
         }
         (AlertState::Unsent, Answer::Refused(at)) => {
-            let retry_at = later(at, REPEAT_INTERVAL);
+            let refused_for = at.duration_since(*alert.refused_since.get_or_insert(at));
+            let retry_at = later(at, refused_for.clamp(FIRST_RETRY_DELAY, REPEAT_INTERVAL));
             alert.state = AlertState::Refused { retry_at };
         }
         _ => {}
@@ -215,6 +219,7 @@ fn with_answer(mut alert: PagerAlert, facts: &Facts) -> Option<PagerAlert> {
 /// The trigger goes before the end of the former alert, so that the pager is never without one.
 fn ring_anew(facts: &Facts, former: Option<PagerAlert>, key: AlertKey) -> (Option<PagerAlert>, Vec<AlertRequest>) {
     let ring = AlertRequest::Ring(key.clone());
+    let refused_since = former.as_ref().and_then(|former| former.refused_since);
     let requests = match former.map(|former| give_up(former, facts.now)) {
         Some(withdrawal @ AlertRequest::Withdraw(_)) => vec![withdrawal, ring],
         Some(leave) => vec![ring, leave],
@@ -228,6 +233,7 @@ fn ring_anew(facts: &Facts, former: Option<PagerAlert>, key: AlertKey) -> (Optio
         state: AlertState::Unsent,
         triggered_at: Some(now),
         rang_at: facts.called_at.max(Some(now)),
+        refused_since,
     };
     (Some(alert), requests)
 }

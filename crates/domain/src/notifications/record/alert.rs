@@ -53,6 +53,9 @@ pub struct PagerAlert {
     /// The time of the first trigger, and then that of its acceptance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rang_at: Option<Timestamp>,
+    /// The time at which the pager first refused this page. None once it has accepted a trigger.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused_since: Option<Timestamp>,
 }
 
 /// One open period of an incident.
@@ -96,6 +99,11 @@ impl Pager {
 impl PagerAlert {
     pub(crate) fn is_sent(&self) -> bool {
         matches!(self.state, AlertState::Open { .. } | AlertState::Acknowledged)
+    }
+
+    /// Returns whether the pager has refused the page, also while another attempt is under way.
+    pub(crate) fn is_refused(&self) -> bool {
+        self.refused_since.is_some() || matches!(self.state, AlertState::Refused { .. })
     }
 
     /// Returns whether no trigger can have reached the pager.

@@ -1,7 +1,7 @@
 //! The properties of a problem by which channels and escalation policies select it.
 
 use crate::{
-    access::tenancy,
+    access::{tenancy, visibility::Visibility},
     incidents::{
         evidence::signals,
         record::{origin, owners},
@@ -37,6 +37,17 @@ impl RoutedProblem<'_> {
             Some(issue) => origin::displaced_from(issue).unwrap_or(issue.namespace()),
             None => &self.resource.namespace,
         }
+    }
+
+    /// Returns whether the `namespaces` of a rule select the problem. A node or a host is in no
+    /// namespace, so that of its incident counts, which is Opsdeck's.
+    pub(super) fn has_namespace_among(&self, namespaces: &[String]) -> bool {
+        let visibility = Visibility::of_resource(self.resource);
+        let own = match visibility.as_key() {
+            "" => self.home(),
+            namespace => namespace,
+        };
+        namespaces.is_empty() || namespaces.iter().any(|it| it == own || *it == self.resource.namespace)
     }
 
     pub(crate) fn is_in(&self, namespace: &str) -> bool {

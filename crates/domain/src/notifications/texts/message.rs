@@ -37,6 +37,8 @@ pub enum Subject {
     Summary(Summary),
     /// The labels and texts of the weekly review.
     Review(Vec<(&'static str, String)>),
+    /// Pages or alerts are refused, or no longer are. [`Message::text`] has the details.
+    Warning,
     /// Somebody has asked for a test. A pager opens an alert and closes it again.
     Test,
 }

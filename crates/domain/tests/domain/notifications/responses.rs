@@ -77,3 +77,16 @@ fn kubectl_cannot_prolong_snooze_of_admin() {
     case.annotate(annotation::SNOOZED_UNTIL, &moment::format(minutes(600)));
     assert_eq!(case.send(), [Opened]);
 }
+
+#[test]
+fn team_cannot_stop_pager_of_nodes() {
+    let mut case = Case::new(&[Pagerduty]);
+    case.routes[0].rules[0].namespaces = vec!["opsdeck".into()];
+    case.issue.metadata.namespace = Some("opsdeck".into());
+    case.issue.spec.resource = opsdeck_domain::storage::object::resource("Node", "", "one");
+    spread_to_bank(&mut case);
+    assert_eq!(case.send(), [Opened]);
+    assert_eq!(case.decide(&Triage::Acknowledge, &scope(&["shop"])).send(), []);
+    let acknowledged = case.decide(&Triage::Acknowledge, &Scope::Cluster).send();
+    assert_eq!(acknowledged, [Acknowledged]);
+}

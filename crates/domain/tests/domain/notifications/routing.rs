@@ -38,6 +38,29 @@ fn rule_needs_all_of_its_lists() {
 }
 
 #[test]
+fn rule_selects_cluster_objects_by_incident() {
+    for (stored_in, [kind, namespace, name], expected) in [
+        ("opsdeck", ["Node", "", "one"], &["opsdeck"][..]),
+        ("opsdeck", ["Host", "", "db.example.com"], &["opsdeck"]),
+        ("opsdeck", ["Cluster", "", "prod"], &["opsdeck"]),
+        // The ChatCLI operator gives a node a namespace.
+        ("opsdeck", ["Node", "default", "one"], &["opsdeck", "default"]),
+        ("shop", ["Namespace", "", "shop"], &["shop"]),
+        ("opsdeck", ["Deployment", "shop", "web"], &["shop"]),
+    ] {
+        let mut selecting = vec!["opsdeck", "default", "shop"];
+        selecting.retain(|of_rule| {
+            let mut case = Case::new(&[Pagerduty]);
+            case.routes[0].rules[0].namespaces = vec![(*of_rule).into()];
+            case.issue.metadata.namespace = Some(stored_in.into());
+            case.issue.spec.resource = opsdeck_domain::storage::object::resource(kind, namespace, name);
+            case.send() == [Opened]
+        });
+        assert_eq!(selecting, expected, "{kind} {name}");
+    }
+}
+
+#[test]
 fn unsent_message_names_nearest_mismatch() {
     let (bank, critical) = (json!({"namespaces": ["bank"]}), json!({"severities": ["critical"]}));
     for (rules, mismatch) in [

@@ -36,6 +36,7 @@ fn alert() -> impl Strategy<Value = PagerAlert> {
         state,
         triggered_at: Some(minutes(-1)),
         rang_at: Some(minutes(-1)),
+        refused_since: None,
     })
 }
 

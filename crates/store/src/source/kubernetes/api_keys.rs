@@ -14,6 +14,7 @@ use kube::{
     api::{Patch, PatchParams},
 };
 use opsdeck_cluster::ClusterAccess;
+use opsdeck_domain::incidents::lifecycle::lost_state::Content;
 use serde_json::json;
 use std::{fmt, path::Path, sync::Arc, time::Duration};
 use tokio::{sync::Notify, time::timeout};
@@ -247,7 +248,7 @@ impl Kubernetes {
     ) -> KeySecret {
         // Otherwise another tool owns the Secret, and revokes all keys by deleting it.
         if initial.is_some() {
-            self.state_secrets.keep(secret);
+            self.state_secrets.keep(secret, Some(Content::Keys));
         }
         let secret = KeySecret {
             copies: self.state_secrets.clone(),

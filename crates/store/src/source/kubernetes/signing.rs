@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use kube::Client;
 use opsdeck_domain::{
     maintenance::{
-        records::signature::{Admission, RecordKey, TrustedRecords, is_signed, protect_report},
+        records::signature::{Admission, RecordKey, TrustedRecords, is_signed, protect_report, was_signed_before},
         restore::is_unfinished,
     },
     notifications::channels::SharedState,
@@ -17,7 +17,10 @@ use opsdeck_resources::{Address, Change, Kind, ObjectMeta, Verb};
 use std::{
     collections::BTreeMap,
     fmt,
-    sync::{Mutex, OnceLock},
+    sync::{
+        Mutex, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 use tokio::{sync::watch, time::Instant};
@@ -33,6 +36,9 @@ pub struct SigningSecrets {
 pub struct Signing {
     client: Client,
     started: Instant,
+    started_at: Timestamp,
+    /// The leader signs all Issues again with a new key, so the catalog soon hides this.
+    has_earlier_signatures: AtomicBool,
     control: Location<Control>,
     channels: Location<SharedState>,
     /// None until the API server has responded.
@@ -69,6 +75,8 @@ impl Signing {
         Self {
             client: client.clone(),
             started: Instant::now(),
+            started_at: Timestamp::now(),
+            has_earlier_signatures: AtomicBool::new(false),
             control: Location::secret(client.clone(), &secrets.namespace, &secrets.fixes).kept_by(copies),
             channels: Location::secret(client.clone(), &secrets.namespace, &secrets.notifications).kept_by(copies),
             mode: watch::Sender::new(None),
@@ -88,6 +96,11 @@ impl Signing {
     pub fn is_refused(&self) -> bool {
         let mode = self.mode();
         mode.is_refused && !mode.is_required
+    }
+
+    /// Returns whether an Issue was signed before this process started.
+    pub fn has_earlier_signatures(&self) -> bool {
+        self.has_earlier_signatures.load(Ordering::Relaxed)
     }
 
     /// Returns the Issues with records that are ignored for the lack of a valid signature.
@@ -110,6 +123,9 @@ impl Signing {
                 key.check_report(address, annotations);
             }
             return;
+        }
+        if was_signed_before(metadata, self.started_at) {
+            self.has_earlier_signatures.store(true, Ordering::Relaxed);
         }
         let (mode, mut issues) = (self.mode(), lock(&self.issues));
         let known = issues.entry(address.clone()).or_default();

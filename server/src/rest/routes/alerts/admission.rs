@@ -2,7 +2,8 @@
 
 use crate::{
     auth::{
-        authentication::{AuthError, AuthResult},
+        authentication::{API_KEY, AuthError, AuthMethod, AuthResult, bearer_token},
+        keys::Key,
         signature,
     },
     http::{
@@ -15,13 +16,14 @@ use crate::{
 };
 use axum::{body::Body, extract::Request};
 use bytes::Bytes;
-use http::request::Parts;
+use http::{HeaderMap, header, request::Parts};
 use hyper::body::Body as _;
 use jiff::Timestamp;
 use opsdeck_api::{
     Role,
     access::{Grants, Scope},
 };
+use opsdeck_domain::incidents::alerts::senders::{Admission, Sender};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -51,6 +53,7 @@ pub(super) struct Admitted {
 pub(super) async fn admit(app: &AppState, request: Request) -> Result<Admitted, Error> {
     let (parts, body) = request.into_parts();
     let auth = parts.extensions.get::<AuthResult>().cloned().unwrap_or_default();
+    note_sender(app, &auth, &parts.headers);
     let caller = match auth.caller() {
         Err(_) if parts.headers.contains_key(signature::HEADER) => return read_signed(app, parts, body).await,
         Err(AuthError::Missing | AuthError::MissingToken) => return Err(Error::unauthorized(NO_KEY)),
@@ -69,6 +72,43 @@ pub(super) async fn admit(app: &AppState, request: Request) -> Result<Admitted, 
     }
     let scope = sending_scope(&caller.grants);
     Ok(Admitted { body, scope, permit })
+}
+
+/// Notes whether the API key of a request may send alerts, so that its later refusal is a warning.
+fn note_sender(app: &AppState, auth: &AuthResult, headers: &HeaderMap) {
+    let key = headers.get(API_KEY).and_then(|key| key.to_str().ok());
+    let Some(key) = key.filter(|key| !key.is_empty()).or(bearer_token(headers)) else {
+        return;
+    };
+    let key_id = Key::sender_id_of(key);
+    let admission = match auth.caller() {
+        Ok(caller) if caller.via != AuthMethod::Key => return,
+        Ok(caller) if RequiredRole::AlertSender.check(auth).is_ok() => {
+            accepted(key_id, &caller.principal.name, &caller.grants, headers)
+        }
+        // The signature decides about such a request.
+        Err(_) if headers.contains_key(signature::HEADER) => return,
+        _ => refused(key_id, headers),
+    };
+    app.notifications.store.add_admission(admission);
+}
+
+fn accepted(key_id: String, name: &str, grants: &Grants, headers: &HeaderMap) -> Admission {
+    let (scope, now) = (sending_scope(grants), Timestamp::now());
+    Admission::Accepted(Sender::new(key_id, name, &scope, user_agent(headers), now))
+}
+
+fn refused(key_id: String, headers: &HeaderMap) -> Admission {
+    Admission::Refused {
+        key_id,
+        user_agent: user_agent(headers).to_owned(),
+        at: Timestamp::now(),
+    }
+}
+
+fn user_agent(headers: &HeaderMap) -> &str {
+    let value = headers.get(header::USER_AGENT);
+    value.and_then(|it| it.to_str().ok()).unwrap_or_default()
 }
 
 /// Viewers and agents send no alerts, although their roles are above `alerts`.
@@ -91,8 +131,15 @@ async fn read_signed(app: &AppState, parts: Parts, body: Body) -> Result<Admitte
     let limits = &app.load_limits;
     let unverified = reserve(&limits.unverified_alert_bytes, size(&body, MAX_SIGNED_ALERT_BYTES)?).await?;
     let body = read(body, MAX_SIGNED_ALERT_BYTES).await?;
+    let (directory, now) = (app.notifications.clone(), Timestamp::now());
     let verified = spawn_blocking(move || {
-        let key = signature::verify(&keys, &parts.headers, &body, Timestamp::now())?;
+        let (headers, store) = (&parts.headers, &directory.store);
+        let key = signature::verify(&keys, headers, &body, now)?;
+        if key.is_expired(now) {
+            store.add_admission(refused(key.sender_id(), headers));
+            return None;
+        }
+        store.add_admission(accepted(key.sender_id(), &key.identity, &key.grants, headers));
         Some((body, sending_scope(&key.grants), unverified))
     });
     let verified = verified.await.map_err(Error::internal)?;

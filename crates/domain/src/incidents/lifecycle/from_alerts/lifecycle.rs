@@ -2,6 +2,7 @@
 
 use crate::{
     access::audit::AuditAction,
+    formats::duration::later,
     incidents::{
         alerts::{
             notes::{NO_ANOMALY, OUTWEIGHED},
@@ -46,7 +47,9 @@ pub enum Next {
 }
 
 /// Returns None for an incident that is up to date, and in which nothing can expire.
-pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
+///
+/// The clock can jump, so firing alerts last for at least `time_to_expiry`, whatever `now` is.
+pub fn next(issue: &Issue, time_to_expiry: SignedDuration, now: Timestamp) -> Option<Next> {
     if origin::is_declared(issue) && issue.status.is_some() && issue.label(NUMBER_LABEL).is_none() {
         return Some(Next::Number);
     }
@@ -57,7 +60,7 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
         let annotations = record.with_ends(ids, NO_ANOMALY, issue, now)?;
         return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
     }
-    match next_status(issue, record, now) {
+    match next_status(issue, record, time_to_expiry, now) {
         Some(Next::WaitUntil(at)) => Some(Next::WaitUntil(due.map_or(at, |due| due.min(at)))),
         next => next.or(due.map(Next::WaitUntil)),
     }
@@ -72,7 +75,7 @@ fn anomalies_end_at(issue: &Issue, record: &AlertRecord) -> Option<Timestamp> {
     }
 }
 
-fn next_status(issue: &Issue, mut record: AlertRecord, now: Timestamp) -> Option<Next> {
+fn next_status(issue: &Issue, mut record: AlertRecord, time_to_expiry: SignedDuration, now: Timestamp) -> Option<Next> {
     let is_own = origin::is_from_alert(issue);
     // The diagnosis can take over an incident before it has a number.
     if origin::cause(issue).is_some() && issue.label(NUMBER_LABEL).is_none() {
@@ -101,6 +104,7 @@ fn next_status(issue: &Issue, mut record: AlertRecord, now: Timestamp) -> Option
     // The end of an imported alert goes to the original. Its expiry here would be a false message.
     let imported_at = imported::imported_at(issue);
     let expires_at = record.expires_at().filter(|_| imported_at < Some(record.received_at));
+    let expires_at = expires_at.map(|at| at.max(later(now, time_to_expiry)));
     if expires_at.is_some_and(|at| at <= now) {
         record.expire(now);
         let annotations = record.into_annotations(Some(issue))?;

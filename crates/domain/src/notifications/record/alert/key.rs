@@ -3,6 +3,7 @@
 use crate::notifications::record::page_key::PageKey;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
+use std::fmt::Display;
 
 /// A key is stored whole, so an open alert keeps it when the rules for new keys change.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -85,8 +86,8 @@ impl AlertKey {
     }
 
     /// Returns another key for the same subject. No Issue has an underscore in its name.
-    pub(crate) fn with_suffix(mut self, second: i64) -> Self {
-        self.name.name = format!("{}_{second}", self.name.name);
+    pub(crate) fn with_suffix(mut self, suffix: impl Display) -> Self {
+        self.name.name = format!("{}_{suffix}", self.name.name);
         self
     }
 
