@@ -215,12 +215,14 @@
   kind: general
   adviser: account
   advice: >-
-    The caller lacks a permission. Check which user or role it runs as, and grant that identity the
-    action named in the error.
+    The caller lacks a permission. Check which user or role it runs as. If the call has worked
+    before, find out what has changed its identity or the policy, and do not widen any rights. Grant
+    the action named in the error only if the call is new.
   pt-BR:
     advice: >-
-      Falta uma permissão a quem faz a chamada. Verifique com qual usuário ou função ele atua e
-      conceda a ação citada no erro.
+      Falta uma permissão a quem faz a chamada. Verifique com qual usuário ou função ele atua. Se a
+      chamada já funcionou, descubra o que mudou sua identidade ou a política e não amplie nenhuma
+      permissão. Conceda a ação citada no erro somente se a chamada for nova.
   matches:
     - "ERROR request failed: 403 Forbidden"
     - "ERROR Access Denied"
@@ -684,12 +686,12 @@
   any: ["corrupt*", "checksum mismatch", "crc mismatch", "invalid magic", "bad magic"]
   kind: general
   advice: >-
-    Data is corrupt or incomplete. Keep a copy, then download or rebuild the data, or restore a
-    backup.
+    Data is corrupt or incomplete. Keep a copy, then download or rebuild the data. Restoring a
+    backup loses the later writes.
   pt-BR:
     advice: >-
       Há dados corrompidos ou incompletos. Guarde uma cópia e depois obtenha-os ou gere-os
-      novamente, ou restaure um backup.
+      novamente. Restaurar um backup perde as gravações posteriores.
   matches:
     - "ERROR the segment is corrupted"
     - "ERROR checksum mismatch in block 7"
@@ -776,11 +778,12 @@
   any: ["field is immutable", "updates to statefulset spec", "is immutable after creation"]
   kind: general
   advice: >-
-    The field is immutable. Restore its value, or back up the object's data and recreate the object.
+    The field is immutable. Restore its value. Recreating the object can lose its data, so back that
+    up first.
   pt-BR:
     advice: >-
-      O campo não pode ser alterado em um objeto existente. Restaure o valor ou crie o objeto
-      novamente depois de salvar seus dados.
+      O campo não pode ser alterado em um objeto existente. Restaure o valor. Criar o objeto
+      novamente pode perder seus dados, então faça um backup antes.
   matches:
     - "spec.selector: Invalid value: field is immutable"
     - "spec: Forbidden: updates to statefulset spec for fields other than 'replicas' are forbidden"

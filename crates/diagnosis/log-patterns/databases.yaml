@@ -6,12 +6,15 @@
   cause: DatabaseAuthenticationFailed
   reason: The database has no rule that admits this client.
   advice: >-
-    Turn on TLS in the client if the error says "no encryption". Otherwise add an entry for the
-    client to pg_hba.conf.
+    Turn on TLS in the client if the error says "no encryption". If this has worked before, find out
+    what has changed, and do not widen any rights. Add an entry to pg_hba.conf only if the client is
+    new.
   pt-BR:
     reason: O banco de dados não tem regra que admita este cliente.
     advice: >-
-      Ative o TLS no cliente se o erro disser "no encryption". Caso contrário, amplie o pg_hba.conf.
+      Ative o TLS no cliente se o erro disser "no encryption". Se isso já funcionou, descubra o que
+      mudou e não amplie nenhuma permissão. Adicione uma entrada ao pg_hba.conf somente se o cliente
+      for novo.
   matches:
     - 'FATAL:  no pg_hba.conf entry for host "10.42.0.7", user "shop", database "shop", no encryption'
     - 'FATAL:  pg_hba.conf rejects connection for host "10.42.0.7", user "shop", database "shop", no encryption'
@@ -118,10 +121,16 @@
   blames: database
   title: database memory is full
   reason: The database refuses to write, because its memory is full.
-  advice: Raise maxmemory, set an eviction policy, or delete keys.
+  advice: >-
+    Raise maxmemory, and the memory limit with it. If Redis holds a queue, check that its consumers
+    run. Setting an eviction policy or deleting keys loses data, such as queued jobs, and suits only
+    a cache.
   pt-BR:
     reason: O banco de dados recusa gravações, porque sua memória está cheia.
-    advice: Aumente maxmemory, defina uma política de remoção ou exclua chaves.
+    advice: >-
+      Aumente maxmemory e, com ele, o limite de memória. Se o Redis guarda uma fila, verifique se os
+      consumidores estão em execução. Definir uma política de remoção ou excluir chaves perde dados,
+      como tarefas na fila, e só serve para um cache.
   matches:
     - OOM command not allowed when used memory > 'maxmemory'.
 
@@ -145,10 +154,12 @@
   cause: DatabaseReadOnly
   blames: database
   reason: The database refuses to write, because too few of its replicas are connected.
-  advice: Restore the Redis replicas, or lower min-replicas-to-write.
+  advice: Restore the Redis replicas. Lowering min-replicas-to-write can lose writes in a failover.
   pt-BR:
     reason: O banco de dados recusa gravações, porque há poucas réplicas conectadas.
-    advice: Restaure as réplicas ou reduza min-replicas-to-write.
+    advice: >-
+      Restaure as réplicas do Redis. Reduzir min-replicas-to-write pode perder gravações em um
+      failover.
   matches:
     - NOREPLICAS Not enough good replicas to write.
 
@@ -157,10 +168,14 @@
   cause: DatabaseReadOnly
   blames: singleDatabase
   reason: The database refuses to write.
-  advice: Make the database writable, or connect to its primary.
+  advice: >-
+    Connect to the primary, or find out why the database is read-only. Making a replica writable can
+    lose data.
   pt-BR:
     reason: O banco de dados recusa gravações.
-    advice: Permita gravações no banco de dados ou conecte-se ao primário.
+    advice: >-
+      Conecte-se ao primário ou descubra por que o banco de dados é somente leitura. Permitir
+      gravações em uma réplica pode perder dados.
   matches:
     - READONLY You can't write against a read only replica.
 
@@ -174,10 +189,14 @@
   cause: DatabaseReadOnly
   blames: database
   reason: The database refuses to write.
-  advice: Make the database writable, or connect to its primary.
+  advice: >-
+    Connect to the primary, or find out why the database is read-only. Making a replica writable can
+    lose data.
   pt-BR:
     reason: O banco de dados recusa gravações.
-    advice: Permita gravações no banco de dados ou conecte-se ao primário.
+    advice: >-
+      Conecte-se ao primário ou descubra por que o banco de dados é somente leitura. Permitir
+      gravações em uma réplica pode perder dados.
   matches:
     - "ERROR 1290 (HY000): The MySQL server is running with the --read-only option so it cannot execute this statement"
     - "ERROR: cannot execute INSERT in a read-only transaction"
@@ -189,10 +208,12 @@
   any: ["attempt to write a readonly database"]
   cause: DatabaseReadOnly
   reason: The database refuses to write.
-  advice: Make the database writable, or connect to its primary.
+  advice: Check that the user of the container can write to the database file and its directory.
   pt-BR:
     reason: O banco de dados recusa gravações.
-    advice: Permita gravações no banco de dados ou conecte-se ao primário.
+    advice: >-
+      Verifique se o usuário do contêiner pode gravar no arquivo do banco de dados e em seu
+      diretório.
   matches:
     - "sqlite3.OperationalError: attempt to write a readonly database"
 
@@ -374,10 +395,13 @@
     - "command denied to user"
     - "ora-01031"
     - "noperm"
-  advice: Grant the database user this privilege, or make it the owner of the database or schema.
+  advice: >-
+    If this has worked before, find out what has changed, and do not widen any rights. Grant the
+    database user this privilege only if the statement is new.
   pt-BR:
     advice: >-
-      Conceda essa permissão ao usuário do banco de dados ou torne-o dono do banco ou do esquema.
+      Se isso já funcionou, descubra o que mudou e não amplie nenhuma permissão. Conceda essa
+      permissão ao usuário do banco de dados somente se o comando for novo.
   matches:
     - "ERROR:  permission denied for schema public"
     - "ERROR:  permission denied for table orders"
@@ -392,12 +416,12 @@
 - id: search-disk-watermark
   any: ["flood-stage watermark", "flood stage disk watermark"]
   advice: >-
-    Free up space on the Elasticsearch or OpenSearch volume, or expand it. Writes are blocked above
-    the disk watermark.
+    Expand the Elasticsearch or OpenSearch volume. Writes are blocked above the disk watermark.
+    Deleting indices also frees space, but loses their data.
   pt-BR:
     advice: >-
-      Libere espaço no volume do Elasticsearch ou do OpenSearch, ou aumente-o. As gravações são
-      bloqueadas acima do limiar de uso do disco.
+      Aumente o volume do Elasticsearch ou do OpenSearch. As gravações são bloqueadas acima do
+      limiar de uso do disco. Excluir índices também libera espaço, mas perde seus dados.
   matches:
     - "ClusterBlockException: index [orders] blocked by: [disk usage exceeded flood-stage watermark]"
     - flood stage disk watermark [95%] exceeded on [search-0], all indices on this node will be marked read-only
@@ -493,12 +517,13 @@
     - "notenoughreplicas"
     - "not_enough_replicas"
   advice: >-
-    The topic needs more replicas than there are brokers in sync. Restore the brokers, or lower the
-    replication factor or min.insync.replicas.
+    The topic needs more replicas than there are brokers in sync. Restore the brokers. Lowering the
+    replication factor or min.insync.replicas can lose messages when a broker fails.
   pt-BR:
     advice: >-
-      O tópico precisa de mais réplicas do que há brokers sincronizados. Restaure os brokers, ou
-      reduza o fator de replicação ou min.insync.replicas.
+      O tópico precisa de mais réplicas do que há brokers sincronizados. Restaure os brokers.
+      Reduzir o fator de replicação ou min.insync.replicas pode perder mensagens quando um broker
+      falha.
   matches:
     - "InvalidReplicationFactorException: Replication factor: 3 larger than available brokers: 1."
     - "Error while fetching metadata with correlation id 4 : {orders=INVALID_REPLICATION_FACTOR}"

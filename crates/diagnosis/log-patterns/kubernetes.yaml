@@ -26,13 +26,15 @@
 - id: iptables-denied
   any: ["unable to initialize table", "can't initialize iptables table"]
   advice: >-
-    Give the container the NET_ADMIN capability, and load the iptables kernel modules on the node.
-    With a service mesh, its CNI plugin can replace this container.
+    Load the iptables kernel modules on the node. Give the container the NET_ADMIN capability only
+    if it is meant to change the network. With a service mesh, its CNI plugin can replace this
+    container.
   adviser: iptables
   pt-BR:
     advice: >-
-      Dê ao contêiner a capability NET_ADMIN e carregue os módulos de kernel do iptables no nó. Com
-      um service mesh, o plugin CNI dele pode substituir este contêiner.
+      Carregue os módulos de kernel do iptables no nó. Dê ao contêiner a capability NET_ADMIN
+      somente se ele deve alterar a rede. Com um service mesh, o plugin CNI dele pode substituir
+      este contêiner.
   matches:
     - "iptables-restore v1.8.7 (legacy): iptables-restore: unable to initialize table 'nat'"
     - "iptables v1.8.7 (legacy): can't initialize iptables table `nat': Table does not exist (do you need to insmod?)"
@@ -79,11 +81,14 @@
     - "serviceaccount/token: no such file"
     - "try setting kubernetes_master"
     - "service token file does not exist"
-  advice: The pod has no service account token. Set automountServiceAccountToken to true.
+  advice: >-
+    The pod has no service account token. Set automountServiceAccountToken to true only if the
+    program is meant to call the API server.
   adviser: token
   pt-BR:
     advice: >-
-      O pod não tem o token da sua conta de serviço. Defina automountServiceAccountToken como true.
+      O pod não tem o token da sua conta de serviço. Defina automountServiceAccountToken como true
+      somente se o programa deve chamar o servidor de API.
   matches:
     - "open /var/run/secrets/kubernetes.io/serviceaccount/token: no such file or directory"
     - "invalid configuration: no configuration has been provided, try setting KUBERNETES_MASTER environment variable"
@@ -141,9 +146,13 @@
 
 - id: network-change-denied
   any: ["rtnetlink answers: operation not permitted"]
-  advice: Give the container the NET_ADMIN capability, and run it as root.
+  advice: >-
+    Give the container the NET_ADMIN capability, and run it as root, only if it is meant to change
+    the network.
   pt-BR:
-    advice: Dê ao contêiner a capability NET_ADMIN e execute-o como root.
+    advice: >-
+      Dê ao contêiner a capability NET_ADMIN e execute-o como root somente se ele deve alterar a
+      rede.
   matches:
     - "RTNETLINK answers: Operation not permitted"
 

@@ -197,11 +197,15 @@
   any: ["read-only file system"]
   cause: InvalidSecurityContext
   reason: It writes to its root file system, which is read-only.
-  advice: Mount an emptyDir volume at this path, or turn off readOnlyRootFilesystem.
+  advice: >-
+    Mount an emptyDir volume at this path. Turn off readOnlyRootFilesystem only if the program must
+    change the files of its image.
   command: edit
   pt-BR:
     reason: Ele grava no sistema de arquivos raiz, que é somente leitura.
-    advice: Monte um volume emptyDir nesse caminho ou desative readOnlyRootFilesystem.
+    advice: >-
+      Monte um volume emptyDir nesse caminho. Desative readOnlyRootFilesystem somente se o programa
+      precisar alterar os arquivos da imagem.
   matches:
     - "OSError: [Errno 30] Read-only file system: '/app/cache'"
 
@@ -572,11 +576,12 @@
     - "failed (1: operation not permitted)"
   advice: >-
     The entrypoint is trying to switch users or change file ownership. Set runAsUser to the image's
-    user, or add the capabilities CHOWN, SETUID and SETGID.
+    user. Add the capabilities CHOWN, SETUID and SETGID only if the image cannot run that way.
   pt-BR:
     advice: >-
       O entrypoint troca de usuário ou altera o dono de arquivos. Defina runAsUser com o usuário da
-      imagem ou adicione as capabilities CHOWN, SETUID e SETGID.
+      imagem. Adicione as capabilities CHOWN, SETUID e SETGID somente se a imagem não funcionar
+      assim.
   matches:
     - 'error: failed switching to "redis": operation not permitted'
     - "su-exec: setgroups(101): Operation not permitted"

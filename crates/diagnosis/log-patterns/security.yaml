@@ -268,25 +268,28 @@
 - id: iam-action-denied
   any: ["is not authorized to perform"]
   advice: >-
-    In the IAM policy, allow the action named in the error. If the error names the node's role, give
-    the service account its own role.
+    If the error names the node's role, give the service account its own role. If this has worked
+    before, find out what has changed, and do not widen any rights. Allow the action named in the
+    error in the IAM policy only if the call is new.
   pt-BR:
     advice: >-
-      Permita na política do IAM a ação citada no erro. Se o erro citar a função do nó, dê à conta
-      de serviço uma função própria.
+      Se o erro citar a função do nó, dê à conta de serviço uma função própria. Se isso já
+      funcionou, descubra o que mudou e não amplie nenhuma permissão. Permita na política do IAM a
+      ação citada no erro somente se a chamada for nova.
   matches:
     - "AccessDenied: User: arn:aws:sts::111122223333:assumed-role/node is not authorized to perform: s3:GetObject"
 
 - id: metadata-service-unreachable
   any: ["no ec2 imds role found", "operation error ec2imds", "ec2metadataerror"]
   advice: >-
-    The metadata service is not responding to the pod. Give the pod a cloud role and a region, or
-    raise the node's IMDSv2 hop limit to 2.
+    The metadata service is not responding to the pod. Give the pod a cloud role and a region. Raise
+    the node's IMDSv2 hop limit to 2 only if all its pods may use the node's role.
   adviser: awsIdentity
   pt-BR:
     advice: >-
       O pod não recebe resposta do serviço de metadados. Forneça a ele uma função de nuvem e a
-      região, ou aumente para 2 o limite de saltos do IMDSv2 no nó.
+      região. Aumente para 2 o limite de saltos do IMDSv2 no nó somente se todos os seus pods
+      puderem usar a função do nó.
   matches:
     - failed to refresh cached credentials, no EC2 IMDS role found
     - "operation error ec2imds: GetMetadata, canceled"
@@ -300,11 +303,13 @@
     - "authorizationpermissionmismatch"
   advice: >-
     The pod lacks a cloud identity with this permission. Bind its service account with Workload
-    Identity, and grant the IAM role.
+    Identity. If this has worked before, find out what has changed, and do not widen any rights.
+    Grant the IAM role only if the call is new.
   pt-BR:
     advice: >-
       O pod não tem uma identidade de nuvem com essa permissão. Vincule sua conta de serviço com
-      Workload Identity e conceda a função do IAM.
+      Workload Identity. Se isso já funcionou, descubra o que mudou e não amplie nenhuma permissão.
+      Conceda a função do IAM somente se a chamada for nova.
   matches:
     - "PermissionDenied: 403 Request had insufficient authentication scopes."
     - Permission 'iam.serviceAccounts.getAccessToken' denied on resource (or it may not exist).
@@ -412,9 +417,13 @@
 
 - id: ssh-host-key-unknown
   any: ["host key verification failed", "knownhosts: key"]
-  advice: Git does not trust the SSH server. Add the server's current host key to known_hosts.
+  advice: >-
+    Git does not trust the SSH server. Add its host key to known_hosts only if the fingerprint is
+    the one that the server's owner publishes.
   pt-BR:
-    advice: O Git não confia no servidor SSH. Adicione a chave de host atual a known_hosts.
+    advice: >-
+      O Git não confia no servidor SSH. Adicione a chave de host a known_hosts somente se a
+      impressão digital for a que o dono do servidor publica.
   matches:
     - Host key verification failed.
     - "ssh: handshake failed: knownhosts: key is unknown"

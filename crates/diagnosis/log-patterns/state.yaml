@@ -111,14 +111,14 @@
     - "schema version is newer"
   kind: state
   advice: >-
-    The data or the schema is from another version, usually a newer one. Run that version, or
-    restore a backup that is compatible with the current version.
+    The data or the schema is from another version, usually a newer one. Run that version. Restoring
+    a backup that fits the current version loses the later writes.
   adviser: newerImage
   noRollback: Older code can damage newer data.
   pt-BR:
     advice: >-
-      Os dados ou o esquema são de outra versão, geralmente mais nova. Execute essa versão ou
-      restaure um backup compatível com a atual.
+      Os dados ou o esquema são de outra versão, geralmente mais nova. Execute essa versão.
+      Restaurar um backup compatível com a versão atual perde as gravações posteriores.
   matches:
     - "FAILED: Can't locate revision identified by '3f2a'"
     - "error: no migration found for version 121: read down for version 121 .: file does not exist"
@@ -185,12 +185,13 @@
     - "short read or oom loading db"
   kind: state
   advice: >-
-    The data on the volume is damaged. Take a snapshot, then repair the data or restore a backup.
+    The data on the volume is damaged. Take a snapshot. Then repair the data or restore a backup,
+    which can both lose recent writes.
   noRollback: An earlier version reads the same damaged files.
   pt-BR:
     advice: >-
-      Os dados do volume estão corrompidos. Faça um snapshot e depois repare os dados ou restaure um
-      backup.
+      Os dados do volume estão corrompidos. Faça um snapshot. Depois repare os dados ou restaure um
+      backup, o que pode perder gravações recentes.
   matches:
     - "1:M 01 Jan 2026 11:58:40.850 # Bad file format reading the append only file appendonly.aof.1.incr.aof"
     - "PANIC:  could not locate a valid checkpoint record"

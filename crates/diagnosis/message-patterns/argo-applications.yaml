@@ -18,21 +18,25 @@
 
 - id: outside-project
   any: ["not permitted in project"]
-  advice: Allow the source, destination or kind in the AppProject.
+  advice: >-
+    Correct the Application. Allow the source, destination or kind in the AppProject only if the
+    project is meant to have it.
   pt-BR:
-    advice: Permita a origem, o destino ou o tipo no AppProject.
+    advice: >-
+      Corrija a Application. Permita a origem, o destino ou o tipo no AppProject somente se o
+      projeto deve tê-lo.
   matches:
     - "application repo https://git.example.com/shop.git is not permitted in project 'team'"
 
 - id: immutable-field
   any: ["field is immutable"]
   advice: >-
-    Revert the change to the immutable field. Or sync with both Replace and Force, which deletes and
-    recreates the object.
+    Revert the change to the immutable field. A sync with both Replace and Force deletes and
+    recreates the object, which can lose its data.
   pt-BR:
     advice: >-
-      Reverta a alteração do campo imutável. Ou sincronize com Replace e Force juntos, o que exclui
-      o objeto e o cria de novo.
+      Reverta a alteração do campo imutável. Sincronizar com Replace e Force juntos exclui o objeto
+      e o cria de novo, o que pode perder seus dados.
   matches:
     - 'Deployment.apps "shop" is invalid: spec.selector: Invalid value: field is immutable'
 

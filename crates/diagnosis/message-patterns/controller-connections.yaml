@@ -41,10 +41,12 @@
     - "iam role*"
     - "invalid username or password"
   advice: >-
-    Correct the credentials that the controller uses for this object, or grant them the missing
-    permission.
+    Correct the credentials that the controller uses for this object. Grant them the missing
+    permission only if they have never had it.
   pt-BR:
-    advice: Corrija as credenciais que o controlador usa para este objeto ou conceda a elas a permissão.
+    advice: >-
+      Corrija as credenciais que o controlador usa para este objeto. Conceda a elas a permissão
+      somente se nunca a tiveram.
   matches:
     - "failed to list refs: authentication required"
     - "ssh: handshake failed: ssh: unable to authenticate, attempted methods [none publickey]"

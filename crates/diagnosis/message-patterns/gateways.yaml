@@ -18,9 +18,13 @@
 
 - id: namespace-not-allowed
   any: ["notallowedbylisteners"]
-  advice: Allow the namespace of the route in allowedRoutes of the Gateway.
+  advice: >-
+    Allow the namespace of the route in allowedRoutes of the Gateway only if its owner agrees.
+    Otherwise use another Gateway.
   pt-BR:
-    advice: Permita o namespace da rota em allowedRoutes do Gateway.
+    advice: >-
+      Permita o namespace da rota em allowedRoutes do Gateway somente se o dono dele concordar. Caso
+      contrário, use outro Gateway.
   matches:
     - "NotAllowedByListeners: No listeners included by this parent ref allowed this attachment"
 

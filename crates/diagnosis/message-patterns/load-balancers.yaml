@@ -24,9 +24,12 @@
 - id: denied
   any: ["accessdenied", "not authorized", "authorizationfailed", "*permission*", "forbidden"]
   advice: >-
-    At the cloud provider, grant the load balancer controller the permission named in the error.
+    If this has worked before, find out what has changed, and do not widen any rights. Grant the
+    load balancer controller the permission named in the error only if it has never had it.
   pt-BR:
-    advice: Conceda ao controlador do balanceador de carga, no provedor de nuvem, a permissão citada no erro.
+    advice: >-
+      Se isso já funcionou, descubra o que mudou e não amplie nenhuma permissão. Conceda ao
+      controlador do balanceador de carga a permissão citada no erro somente se ele nunca a teve.
   matches:
     - "AccessDenied: User is not authorized to perform: elasticloadbalancing:CreateLoadBalancer"
     - 'Code="LinkedAuthorizationFailed"'

@@ -12,12 +12,14 @@
     - "authorizationfailed"
   cause: VolumePermissionDenied
   reason: the storage system denies access
-  advice: Allow the node in the exports or rules of the storage system, or correct the driver's credentials.
+  advice: >-
+    Correct the driver's credentials. Allow the node in the exports or rules of the storage system
+    only if it is meant to use this storage.
   pt-BR:
     reason: o sistema de armazenamento nega o acesso
     advice: >-
-      Permita o nó nas exportações ou regras do sistema de armazenamento, ou corrija as credenciais
-      do driver.
+      Corrija as credenciais do driver. Permita o nó nas exportações ou regras do sistema de
+      armazenamento somente se ele deve usar esse armazenamento.
   matches:
     - "mount error(13): Permission denied"
     - "mount.nfs: access denied by server while mounting 10.0.3.7:/data"
@@ -58,10 +60,14 @@
   any: ["bad superblock", "*fsck*", "structure needs cleaning", "read superblock"]
   cause: VolumeMountFailed
   reason: its file system is damaged or has another type
-  advice: Compare fsType and mountOptions with the disk. If they are right, take a snapshot and run fsck.
+  advice: >-
+    Compare fsType and mountOptions with the disk. If they are right, take a snapshot and run fsck,
+    which can lose damaged files.
   pt-BR:
     reason: o sistema de arquivos está corrompido ou é de outro tipo
-    advice: Compare fsType e mountOptions com o disco. Se estiverem corretos, faça um snapshot e execute fsck.
+    advice: >-
+      Compare fsType e mountOptions com o disco. Se estiverem corretos, faça um snapshot e execute
+      fsck, o que pode perder arquivos corrompidos.
   matches:
     - "wrong fs type, bad option, bad superblock on /dev/sdb"
     - "'fsck' found errors on device /dev/sdb but could not correct them"

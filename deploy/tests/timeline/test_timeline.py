@@ -3,7 +3,7 @@
 from helpers import reset_cluster
 
 from .bikes import running_bikes
-from .events import EVENTS, Event
+from .events import BAD_RELEASE, EVENTS, Event
 from .judge import judge
 from .opsdeck import Opsdeck
 from .play import play, save
@@ -30,4 +30,7 @@ def test_events_go_as_wanted(tmp_path):
     print(f"\n{result}")
     save("table.txt", result)
     assert [record.event.name for record in records if not record.has_happened_as_planned] == []
+    # A rollback must return to the healthy release before the bad one, also if that is deployed again.
+    releases = [verdict for verdict in verdicts if verdict.record.event.wanted is BAD_RELEASE]
+    assert [set(verdict.proposals) for verdict in releases] == [{"right"}, {"right"}]
     assert sum(not verdict.misses for verdict in verdicts) >= MIN_RIGHT

@@ -99,6 +99,7 @@ impl Following<'_> {
             pull_request,
             deploys,
             periods,
+            is_closed: self.remote.state == TrackerState::Closed,
             quiet_time: self.tracker.quiet_time,
             now,
         }))

@@ -16,6 +16,7 @@ use sha2::{Digest as _, Sha256};
 const DEPLOYMENTS: &str = "/apis/apps/v1/deployments";
 const REPLICA_SETS: &str = "/apis/apps/v1/replicasets";
 const REVISION: &str = "deployment.kubernetes.io/revision";
+const REVISION_HISTORY: &str = "deployment.kubernetes.io/revision-history";
 const PROGRESS_DEADLINE: SignedDuration = SignedDuration::from_mins(10);
 /// The default of `revisionHistoryLimit`.
 const MAX_OLD_REVISIONS: usize = 10;
@@ -39,6 +40,7 @@ pub(super) struct Deployment {
 
 struct Revision {
     number: usize,
+    earlier_numbers: Vec<String>,
     hash: String,
     template: Value,
     replicas: usize,
@@ -144,9 +146,14 @@ impl Deployment {
         }
         let number = last.map_or(0, |last| last.number) + 1;
         let revision = match self.revisions.iter().position(|it| it.template == *template) {
-            Some(earlier) => self.revisions.remove(earlier),
+            Some(earlier) => {
+                let mut reused = self.revisions.remove(earlier);
+                reused.earlier_numbers.push(reused.number.to_string());
+                reused
+            }
             None => Revision {
                 number,
+                earlier_numbers: Vec::new(),
                 hash: generated(&format!("{:?} {number}", self.key.name), 10),
                 template: template.clone(),
                 replicas: 0,
@@ -325,11 +332,15 @@ impl Deployment {
         let (mut template, mut selector) = (revision.template.clone(), deployment["spec"]["selector"].clone());
         template["metadata"]["labels"]["pod-template-hash"] = json!(revision.hash);
         selector["matchLabels"]["pod-template-hash"] = json!(revision.hash);
+        let mut annotations = json!({REVISION: revision.number.to_string()});
+        if !revision.earlier_numbers.is_empty() {
+            annotations[REVISION_HISTORY] = revision.earlier_numbers.join(",").into();
+        }
         json!({
             "apiVersion": "apps/v1", "kind": "ReplicaSet",
             "metadata": {
                 "name": self.replica_set(&revision.hash), "namespace": self.key.name.0,
-                "labels": template["metadata"]["labels"], "annotations": {REVISION: revision.number.to_string()},
+                "labels": template["metadata"]["labels"], "annotations": annotations,
                 "ownerReferences": owned_by(deployment),
             },
             "spec": {"replicas": revision.replicas, "selector": selector, "template": template},

@@ -18,7 +18,9 @@ use crate::{
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rollout {
     pub time: Option<Timestamp>,
-    /// A rollback takes up an old revision again, with its old creation time.
+    /// It takes up a revision that is older than others, with its old creation time.
+    pub is_return: bool,
+    /// It is a return, and not to a revision that has failed before, as by a stale pipeline.
     pub is_rollback: bool,
 }
 
@@ -73,9 +75,10 @@ impl<'t, 'a> Timeline<'t, 'a> {
     /// Returns the rollout of the revision at a position, which brought the given changes.
     fn rollout(&self, position: usize, changes: &[Change]) -> Rollout {
         let revision = &self.revisions[position];
-        let earlier = self.revisions[position + 1..].iter();
-        let last_creation = earlier.filter_map(|earlier| earlier.created).max();
-        let is_rollback = revision.created.is_some() && revision.created < last_creation;
+        let earlier = &self.revisions[position + 1..];
+        let last_creation = earlier.iter().filter_map(|earlier| earlier.created).max();
+        let is_return = revision.created.is_some() && revision.created < last_creation;
+        let has_failed_before = revision.was_at_fault || earlier.iter().any(|it| revision.was_rolled_back_to(it));
         let earliest = last_creation.max(revision.created);
         // A manager keeps only the time of its last write, which can be that of a later revision.
         let later = self.revisions[..position].iter().filter(|later| !later.is_reused);
@@ -90,14 +93,18 @@ impl<'t, 'a> Timeline<'t, 'a> {
             let times = owners.filter_map(|manager| manager.time);
             times.filter(|time| end.is_none_or(|end| *time < end)).max()
         };
-        let time = if is_rollback || revision.is_reused {
+        let time = if is_return || revision.is_reused {
             // The manager can have written other fields since, and pods can have been replaced.
             let first_pod = revision.first_pod.filter(|_| revision.first_pod >= earliest);
             written().into_iter().chain(first_pod).min()
         } else {
             revision.created
         };
-        Rollout { time, is_rollback }
+        Rollout {
+            time,
+            is_return,
+            is_rollback: is_return && !has_failed_before,
+        }
     }
 
     /// Sets the time and the manager of a change.

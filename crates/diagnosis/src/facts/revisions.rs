@@ -83,6 +83,8 @@ pub(crate) struct Revision<'a> {
     pub failing_pods: Vec<&'a Pod>,
     /// The numbers of its earlier rollouts, with commas.
     earlier_numbers: &'a str,
+    /// The last time at which a ControllerRevision got a new number. It keeps no earlier numbers.
+    renumbered: Option<Timestamp>,
     template: Template<'a>,
 }
 
@@ -107,6 +109,7 @@ impl<'a> Revision<'a> {
             was_at_fault: false,
             reason: metadata::change_cause(metadata),
             earlier_numbers: history(metadata).next().map_or("", |(_, numbers)| numbers),
+            renumbered: None,
             failing_pods: Vec::new(),
             template,
         }
@@ -131,6 +134,17 @@ impl<'a> Revision<'a> {
 
     pub(crate) fn has_had_number(&self, number: i64) -> bool {
         self.number == Some(number) || self.earlier_numbers.split(',').any(|it| it.parse() == Ok(number))
+    }
+
+    /// Returns whether the previous rollout of a reused revision has ended with a rollback to
+    /// `other`.
+    pub(crate) fn was_rolled_back_to(&self, other: &Self) -> bool {
+        let previous = self.earlier_numbers.rsplit(',').next();
+        let has_followed = match previous.and_then(|number| number.parse::<i64>().ok()) {
+            Some(number) => other.has_had_number(number.saturating_add(1)),
+            None => other.renumbered > self.created,
+        };
+        has_followed && other.created < self.created
     }
 
     /// Returns whether all pods of an earlier ReplicaSet failed, or None if its events do not tell.
@@ -184,9 +198,11 @@ pub(crate) fn of<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Revision
         .iter()
         .filter_map(|&replica_set| Some(Revision::new(&replica_set.metadata, replica_set_template(replica_set)?)));
     let controller_revisions = index.controller_revisions(resource).into_iter().filter_map(|revision| {
+        let renumbered = rewritten(&revision.metadata);
         Some(Revision {
             number: Some(revision.revision),
-            is_reused: is_rewritten(&revision.metadata) || history(&revision.metadata).next().is_some(),
+            is_reused: renumbered.is_some() || history(&revision.metadata).next().is_some(),
+            renumbered,
             ..Revision::new(&revision.metadata, revision_template(revision)?)
         })
     });
@@ -227,13 +243,10 @@ fn history(metadata: &ObjectMeta) -> impl Iterator<Item = (&String, &String)> {
 }
 
 /// A controller writes a ControllerRevision again only to give it a new number.
-fn is_rewritten(metadata: &ObjectMeta) -> bool {
+fn rewritten(metadata: &ObjectMeta) -> Option<Timestamp> {
     let entries = metadata.managed_fields.iter().flatten();
-    let times = entries
-        .filter_map(|entry| Some(entry.time.as_ref()?.0))
-        .max()
-        .zip(created(metadata));
-    times.is_some_and(|(written, created)| written.duration_since(created) > TIME_TOLERANCE)
+    let written = entries.filter_map(|entry| Some(entry.time.as_ref()?.0)).max()?;
+    (written.duration_since(created(metadata)?) > TIME_TOLERANCE).then_some(written)
 }
 
 fn replica_set_template(replica_set: &ReplicaSet) -> Option<Template<'_>> {

@@ -188,7 +188,8 @@ impl<'s, 'a> Advisor<'s, 'a> {
             ]),
             Remedy::Restart { workload, .. } => phrase!("Restart {workload}. That treats the symptom."),
             Remedy::ResetVolume { pod, volume, .. } => {
-                phrase!("Delete the pod {pod}. Its replacement starts without the files in {volume}.")
+                let deletion = phrase!("Deleting the pod {pod} can end the problem, but loses the files in {volume}.");
+                return join([self.own_advice(), deletion]);
             }
             Remedy::SuspendJob { job } => phrase!("Suspend {job}, unless it must finish."),
             Remedy::Delete { resource } => {

@@ -9,6 +9,7 @@ mod history;
 mod labels;
 mod migration;
 mod people;
+mod safeguards;
 mod selectors;
 mod unsaved;
 mod work;
@@ -58,7 +59,7 @@ impl Review<'_, '_> {
             .or_else(|| self.recent_stop(&effect))
             .or_else(|| self.unfinished_work(remedy))
             .or_else(|| self.only_replica(remedy))
-            .or_else(|| self.missing_nodes(&effect))
+            .or_else(|| self.safeguard(&effect))
             .or_else(|| self.former_selector(remedy));
         let does_harm = harm.is_some();
         let text = harm

@@ -207,7 +207,7 @@ fn correct_refusal(workload: &ResourceRef, message: &str) -> Fix {
     } else if let Some(class) = between(message, "RuntimeClass \"", "\" not found") {
         phrase!("Create the RuntimeClass {class}, or correct runtimeClassName in the workload.")
     } else if let Some(webhook) = between(message, "admission webhook \"", "\"") {
-        phrase!("Change the workload as the webhook {webhook} demands, or exempt it from that policy.")
+        phrase!("Change the workload as the webhook {webhook} demands. Exempt it only if the policy's owner agrees.")
     } else if message.contains("resources.requests") && message.contains("must be less than or equal to") {
         "Set a limit that is at least the request. The lower one is usually the default of a LimitRange.".into()
     } else {
@@ -314,7 +314,10 @@ fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
     let mut labels = host.split('.');
     let (Some(service_name), Some(service_namespace), Some("svc")) = (labels.next(), labels.next(), labels.next())
     else {
-        let fix = fix("Repair the server behind the webhook, or delete its configuration.").command(list);
+        let fix = fix(
+            "Repair the server behind the webhook. Delete its configuration only if the server was removed on purpose.",
+        )
+        .command(list);
         return Symptom::new(cause, workload.resource.clone(), workload.severity(), detail).fix(fix);
     };
     let resource = ResourceRef::new("Service", service_namespace, service_name);

@@ -276,7 +276,8 @@ fn check_budget(index: &Index<'_>, budget: &PodDisruptionBudget) -> Option<Sympt
         None if controller(&budget.metadata).is_some() => return None,
         None => (Severity::Low, phrase!("{pods}, so their nodes cannot be drained.")),
     };
-    let fix = Fix::new("Allow one unavailable pod, or add a replica.").edit(&resource);
+    let fix =
+        Fix::new("Add a replica. Allow one unavailable pod only if the workload can do without it.").edit(&resource);
     Some(Symptom::new(Cause::DisruptionBudgetBlocksEviction, resource, severity, detail).fix(fix))
 }
 

@@ -25,11 +25,11 @@ const MAX_NODE_DELETION_TIME: SignedDuration = SignedDuration::from_hours(1);
 const FINALIZERS: &[(&str, &str)] = &[
     (
         "kubernetes.io/pvc-protection",
-        "Delete the pods that still use the claim.",
+        "Back up the data if it is still needed. Deleting the pods that use the claim then ends the wait, and can lose the data.",
     ),
     (
         "kubernetes.io/pv-protection",
-        "Delete the claim that is still bound to the volume.",
+        "Back up the data if it is still needed. Deleting the claim of the volume then ends the wait, and can lose the data.",
     ),
     (
         "foregroundDeletion",

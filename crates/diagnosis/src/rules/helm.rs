@@ -174,7 +174,7 @@ impl Release<'_> {
             (_, Some(good)) => Fix::new(phrase!("If no Helm command still runs, roll back to revision {good}."))
                 .command(helm(Verb::HelmRollback).with(&[&good.to_string()])),
             ("pending-install", None) => {
-                Fix::new("If no Helm command still runs, uninstall the release and install it again.")
+                Fix::new("Check that no Helm command still runs. Then uninstall the release, which can lose the data of its claims, and install it again.")
                     .command(helm(Verb::HelmUninstall))
             }
             (_, None) => Fix::new("No revision has been deployed. Correct the error, and install the release again.")

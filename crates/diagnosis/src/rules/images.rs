@@ -216,7 +216,9 @@ impl Pull<'_, '_, '_> {
             PullError::Signature => on_node(
                 Cause::ImageSignatureRejected,
                 phrase!("The signature policy of the node {node} rejects the image {image}."),
-                phrase!("Sign the image with a trusted key, or allow {registry} in the signature policy."),
+                phrase!(
+                    "Sign the image with a trusted key. Allow {registry} in the signature policy only if you trust all its images."
+                ),
             ),
             PullError::LoginRejected | PullError::Denied | PullError::DeniedOrMissing => self.refusal(error),
             PullError::RateLimit => self.rate_limit(),
@@ -248,7 +250,9 @@ impl Pull<'_, '_, '_> {
             PullError::PlainHttp => on_node(
                 Cause::RegistryUnreachable,
                 phrase!("The registry {registry} speaks HTTP, but the node {node} pulls {image} with HTTPS."),
-                phrase!("Serve {registry} with TLS, or allow HTTP for it in the container runtime of the nodes."),
+                phrase!(
+                    "Serve {registry} with TLS. Allow HTTP for it in the container runtime only if you trust the network in between."
+                ),
             ),
             PullError::UnknownHost => in_spec(
                 Cause::RegistryUnreachable,

@@ -68,7 +68,8 @@ const NOT_READY_MESSAGES: &[(&str, Cause)] = &[
 ];
 
 const RESTART_RUNTIME: &str = "Restart the container runtime of the node, for example containerd.";
-const FREE_DISK: &str = "Remove large files and unused images from the node, or enlarge its disk.";
+const FREE_DISK: &str =
+    "Remove unused images from the node, or enlarge its disk. Deleting other files can lose the data of local volumes.";
 const CHECK_NETWORK: &str = "Check the pod of the network plugin on the node.";
 
 pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {

@@ -15,6 +15,7 @@ use std::cmp::Reverse;
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, Service};
 
+use self::clients::Client;
 pub(crate) use self::{
     balancers::check_sync,
     clients::{explain_address, meant_service, named_service, similar_service},
@@ -50,7 +51,9 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
                 routes.any(|route| route.namespace.is_empty())
                     || claims::are_enough(clients.iter().map(|it| &it.workload.resource), &resource)
             };
-            let symptom = unless_new(index, &service.metadata, || check_service(index, service, is_needed))?;
+            let symptom = unless_new(index, &service.metadata, || {
+                check_service(index, service, clients, is_needed)
+            })?;
             Some(symptom.affects(clients.iter().map(|client| client.workload.resource.clone())))
         })
         .collect();
@@ -61,7 +64,12 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     symptoms
 }
 
-fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> bool) -> Option<Symptom> {
+fn check_service<'a>(
+    index: &Index<'a>,
+    service: &Service,
+    clients: &[Client<'_, 'a>],
+    is_needed: impl Fn() -> bool,
+) -> Option<Symptom> {
     let selector = selector(service)?;
     let selected: Vec<_> = index.selected_by(service).collect();
     if selected.is_empty() {
@@ -70,7 +78,7 @@ fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> b
     if is_headless(service) {
         return None;
     }
-    let problems = offered_ports(service).filter_map(|port| ports::check(index, service, port, &selected));
+    let problems = offered_ports(service).filter_map(|port| ports::check(index, service, port, &selected, clients));
     let problems: Vec<Symptom> = problems.collect();
     if problems.is_empty() {
         return strays::check(index, service, &selected);

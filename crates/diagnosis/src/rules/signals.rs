@@ -203,7 +203,7 @@ fn full_volumes<'i>(index: &'i Index<'_>) -> impl Iterator<Item = Symptom> + 'i 
             .since(Some(since))
             .evidence([evidence])
             .affects(users)
-            .fix(Fix::new("Enlarge the claim, or delete data that is no longer needed.").edit(claim));
+            .fix(Fix::new("Enlarge the claim. Deleting files also frees space, but loses their data.").edit(claim));
         symptom.signals.push((claim.clone(), signal));
         Some(symptom)
     })

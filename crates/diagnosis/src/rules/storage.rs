@@ -279,7 +279,7 @@ fn claim_problem(index: &Index<'_>, claim: &PersistentVolumeClaim, is_needed: bo
                 name(&claim.metadata)
             ),
             Fix::new(phrase!(
-                "Create the PersistentVolume {volume} again if its disk exists, or recreate the claim."
+                "Create the PersistentVolume {volume} again if its disk exists. Recreating the claim instead loses the data."
             ))
             .describe(&ResourceRef::of(claim)),
         )),

@@ -68,6 +68,7 @@ pub(super) fn compare<'a>(
     let revisions = revisions_for(index, workload, symptom);
     let (current, earlier) = revisions.split_first().filter(|(_, earlier)| !earlier.is_empty())?;
     let history = History {
+        index,
         workload,
         symptom,
         onset,
@@ -110,6 +111,7 @@ pub(super) fn outdated_pod<'a>(index: &Index<'a>, workload: &Workload<'a>, sympt
 }
 
 struct History<'h, 'a> {
+    index: &'h Index<'a>,
     workload: &'h Workload<'a>,
     symptom: &'h Symptom,
     onset: Onset,
@@ -129,6 +131,7 @@ impl<'a> History<'_, 'a> {
         let mut steps: Vec<Change> = Vec::new();
         let mut is_restart = None;
         let mut nearest = None;
+        let mut follows_return = false;
         let stamps = Stamps::of(self.workload, self.revisions);
         for (position, revision) in self.revisions.iter().enumerate().skip(1) {
             let older = revision.template()?;
@@ -137,6 +140,10 @@ impl<'a> History<'_, 'a> {
             if working.is_none() && rollout.time.is_some_and(|time| time < self.onset.minus(MAX_DELAY)) {
                 break;
             }
+            if working.is_none() && follows_return && !self.has_outlasted(position - 1, rollout) {
+                break;
+            }
+            follows_return = rollout.is_return && !step.iter().all(Change::is_restart);
             let has_run = rollout
                 .time
                 .is_some_and(|time| time < self.onset.minus(MAX_ROLLOUT_TIME));
@@ -171,6 +178,14 @@ impl<'a> History<'_, 'a> {
             }
         }
         nearest
+    }
+
+    /// Returns whether the problem has also existed in the revision at a position, which a return
+    /// to an older one has replaced. Only then may a rollback pass over that revision.
+    fn has_outlasted(&self, position: usize, rollout: Rollout) -> bool {
+        let has_failed = |revision: &Revision<'a>| revision.has_failed(self.index) == Some(true);
+        rollout.time.is_some_and(|time| self.onset.is_before(time))
+            || (has_failed(&self.revisions[0]) && has_failed(&self.revisions[position]))
     }
 
     /// `rollout` is that of the revision which has replaced `earlier`.

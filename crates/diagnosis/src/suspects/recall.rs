@@ -189,18 +189,23 @@ impl<'a> Search<'_, 'a> {
 
     fn templates(&self, workload: &Workload<'a>) -> Option<Suspect> {
         let (symptom, strategy) = (self.symptom, self.strategy(workload));
-        let follows_fault = || {
-            revisions::of(self.index, workload)
-                .get(1)
-                .is_some_and(|it| it.was_at_fault || !it.failing_pods.is_empty())
-        };
         let differences = self.differences.of(&workload.resource);
         if differences.is_empty() {
             return None;
         }
-        let stamps = Stamps::of(workload, &revisions::of(self.index, workload));
+        let revisions = revisions::of(self.index, workload);
+        let follows_fault = (revisions.get(1)).is_some_and(|it| it.was_at_fault || !it.failing_pods.is_empty());
+        // After a return to an older template, the states from before its first rollout are several
+        // deploys away. Only the comparison of the revisions tells whether they can help.
+        let created = revisions.first().and_then(|it| it.created);
+        let is_return = revisions.iter().any(|it| it.created > created);
+        let stamps = Stamps::of(workload, &revisions);
         latest_step(differences, |difference| {
-            if difference.healthy_since.is_none() && follows_fault() {
+            let is_misleading = match difference.healthy_since {
+                Some(since) => is_return && Some(since) < created,
+                None => follows_fault,
+            };
+            if is_misleading {
                 return None;
             }
             let mut changes = self.timely(difference, |time| self.is_shortly_before(time));

@@ -221,7 +221,9 @@ impl<'s, 'a> Search<'s, 'a> {
         let current = revisions::of(self.index, workload).into_iter().next()?;
         // A later revision is somebody's repair, and the errors can still be those of the old pods.
         let is_repair = current.rolled_out().is_some_and(|time| self.onset.is_before(time));
-        (!is_repair).then(|| current.name.into())
+        // Until its first pod exists, a reused revision has only the time of its first rollout.
+        let is_undated = current.is_reused && current.first_pod.is_none();
+        (!is_repair && !is_undated).then(|| current.name.into())
     }
 
     /// Returns the most likely changes, each field once.

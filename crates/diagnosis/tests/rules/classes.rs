@@ -216,10 +216,12 @@ lastTimestamp: '2026-01-01T11:59:00Z'
         crate::findings(yaml.trim_end_matches('-')).remove(0)
     };
     let access = "host namespaces (hostPID=true)";
-    let command = "shop pod-security.kubernetes.io/enforce=privileged --overwrite";
     let alone = refused("DaemonSet", access, "");
-    assert_says(&alone, &["label the namespace shop", command]);
-    assert!(alone.remedies.is_empty());
+    assert_says(
+        &alone,
+        &["If you trust it, label the namespace shop", "enforce=privileged"],
+    );
+    assert!(alone.remedies.is_empty() && alone.fix.unwrap().is_read_only());
     let shared = refused(
         "DaemonSet",
         access,

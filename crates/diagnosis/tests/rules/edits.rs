@@ -2,12 +2,13 @@
 
 use crate::{
     assert_says,
-    fixtures::{checkout, crashing, event, running, waiting},
+    fixtures::{self, crashing, event, running, waiting},
     logs, patch_of,
 };
 use opsdeck_diagnosis::{Remedy, is_misspelling};
 use serde_json::json;
 
+const NEW: &str = "creationTimestamp: '2026-01-01T11:50:00Z'";
 const REFUSED: &str = "dial tcp 10.0.0.5:8080: connect: connection refused";
 const NO_LABELS: &str = "node(s) didn't match Pod's node affinity/selector";
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
@@ -40,6 +41,12 @@ fn service(port: u16) -> String {
         "checkout",
         &format!("spec: {{selector: {{app: checkout}}, ports: [{{port: {port}}}]}}"),
     )
+}
+
+/// The pod has failed since the creation of its Deployment, so no setting has ever worked.
+fn checkout(containers: &str, statuses: &str) -> String {
+    let metadata = format!("namespace: shop, {NEW}}}");
+    fixtures::checkout(containers, statuses).replacen("namespace: shop}", &metadata, 1)
 }
 
 fn unready(container: &str, error: &str) -> String {
@@ -173,6 +180,34 @@ fn unknown_scheduler_and_node_are_dropped() {
 }
 
 #[test]
+fn old_safeguards_stay() {
+    let anti_affinity = format!("affinity: {{podAntiAffinity: {{{REQUIRED}: [{{topologyKey: disk}}]}}}},");
+    let terms = "{nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: Exists}]}]}";
+    let affinity = format!("affinity: {{nodeAffinity: {{{REQUIRED}: {terms}}}}},");
+    let spread = "topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}],";
+    let probe = "ports: [{containerPort: 6379}], readinessProbe: {httpGet: {port: 6379}}";
+    let host_port = "ports: [{containerPort: 80, hostPort: 80}]";
+    #[rustfmt::skip]
+    let table = [
+        (pending("nodeSelector: {pool: payments},", "", NO_LABELS), "the nodes that it asks for have gone"),
+        (pending("nodeSelector: {disk: fsat},", "", NO_LABELS), "the nodeSelector of"),
+        (pending(&affinity, "", NO_LABELS), "the nodeAffinity of"),
+        (pending("", "resources: {requests: {cpu: '64'}}", "Insufficient cpu"), "the requests of"),
+        (pending(&anti_affinity, "", "node(s) didn't match pod anti-affinity rules"), "the podAntiAffinity of"),
+        (pending(spread, "", "node(s) didn't match pod topology spread constraints"), "Provide nodes that meet it"),
+        (pending("", host_port, "node(s) didn't have free ports for the requested pod ports") + &service(80), "the hostPort of"),
+        (unready(probe, "Get \"http://10.0.0.5:6379/\": EOF"), "the readinessProbe of"),
+    ];
+    for (yaml, text) in table {
+        assert_eq!(crate::findings(&yaml)[0].remedies.len(), 1, "{text}");
+        let finding = crate::findings(&yaml.replace(NEW, "creationTimestamp: '2025-11-12T12:00:00Z'")).remove(0);
+        assert_eq!(finding.remedies, [], "{text}");
+        assert_says(&finding, &[text]);
+        assert!(finding.fix.unwrap().is_read_only(), "{text}");
+    }
+}
+
+#[test]
 fn host_port_is_removed_behind_service() {
     let reason = "node(s) didn't have free ports for the requested pod ports";
     let yaml = pending("", "ports: [{containerPort: 80, hostPort: 80}]", reason);
@@ -299,7 +334,7 @@ fn missing_right_is_only_printed() {
         logs::findings(&yaml, &[&line]).remove(0).fix.unwrap().text
     };
     assert!(advice("web").contains("create role web-list-jobs -n shop --verb=list --resource=jobs.batch"));
-    assert!(advice("default").starts_with("Give the workload a service account of its own"));
+    assert!(advice("default").contains("Otherwise: Give the workload a service account of its own"));
 }
 
 #[test]

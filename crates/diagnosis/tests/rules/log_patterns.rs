@@ -14,7 +14,7 @@ use crate::{assert_no_advice, assert_says, logs::crash};
 pub(crate) const VOLUME: &str = "/data/";
 
 /// Returns the stem and the entries of each file in a folder of the crate.
-fn files(folder: &str) -> impl Iterator<Item = (String, Vec<Value>)> {
+pub(crate) fn files(folder: &str) -> impl Iterator<Item = (String, Vec<Value>)> {
     let files = fs::read_dir(format!("{}/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
     files.map(|file| {
         let path = file.unwrap().path();

@@ -52,6 +52,7 @@ mod reach;
 mod reader;
 mod rollouts;
 mod runtime;
+mod safety;
 mod scheduling;
 mod screen;
 mod services;

@@ -86,10 +86,15 @@ fn empty_pool_keeps_its_selector() {
         let selector = format!("nodeSelector: {{{label}: big}}");
         let spec = format!("spec: {{replicas: 1, template: {{spec: {{containers: [{{name: app}}], {selector}}}}}}}");
         let yaml = pending(&selector, NO_LABEL).replace("spec: {replicas: 1}", &spec) + &nodes();
-        assert_cause(&yaml, "checkout", Cause::NodeSelectorMismatch)
+        let new = "namespace: shop, creationTimestamp: '2026-01-01T11:50:00Z'}";
+        assert_cause(
+            &yaml.replacen("namespace: shop}", new, 1),
+            "checkout",
+            Cause::NodeSelectorMismatch,
+        )
     };
     let of_pool = finding_with("karpenter.sh/nodepool");
     assert_eq!(of_pool.remedies, []);
-    assert_says(&of_pool, &["Restore the capacity of that pool"]);
+    assert_says(&of_pool, &["Restore these nodes"]);
     assert_eq!(finding_with("example.com/disk").remedies.len(), 1);
 }

@@ -3,7 +3,7 @@ use crate::{
     fixtures::{checkout, crashing},
     patch_of, undated,
 };
-use opsdeck_diagnosis::{Cause, Severity};
+use opsdeck_diagnosis::{Cause, Finding, Severity};
 use serde_json::json;
 
 /// Builds the Deployment shop/cart with a container, and a Service of this name.
@@ -196,13 +196,47 @@ fn wrong_protocol_is_reported() {
 }
 
 #[test]
-fn unset_protocol_has_medium_severity() {
+fn unset_protocol_needs_failing_client() {
     let service = "selector: {app: cart}, ports: [{name: syslog, port: 514, protocol: UDP}]";
     let yaml = cart("ports: [{containerPort: 514}]", service);
-    assert_eq!(
-        assert_cause(&yaml, "cart", Cause::ServiceProtocolMismatch).severity,
-        Severity::Medium
+    assert_healthy(&yaml);
+    assert_healthy(&(yaml.clone() + &client("web", "CART_ADDR", "cart:514")));
+    let unrelated = with_failing_client(&yaml, "cart:514", "panic: index out of range");
+    assert_eq!(unrelated.resource.name, "checkout");
+    let finding = with_failing_client(
+        &yaml,
+        "cart:514",
+        "panic: dial tcp cart:514: connect: connection refused",
     );
+    assert_eq!(patch_of(&finding)["ports"][0]["protocol"], "TCP");
+}
+
+#[test]
+fn declared_protocol_alone_gets_no_patch() {
+    let container = "ports: [{containerPort: 514}], readinessProbe: {tcpSocket: {port: 514}}";
+    let yaml = cart(container, "selector: {app: cart}, ports: [{port: 514, protocol: UDP}]");
+    assert_eq!(assert_cause(&yaml, "cart", Cause::ServiceProtocolMismatch).remedies, []);
+}
+
+#[test]
+fn old_declarations_need_failing_client() {
+    for (port, cause) in [
+        ("{port: 8080, protocol: UDP}", Cause::ServiceProtocolMismatch),
+        ("{port: 8080, targetPort: 9090}", Cause::ServicePortMismatch),
+    ] {
+        let container = "ports: [{containerPort: 8080, name: http}]";
+        let yaml = cart(container, &format!("selector: {{app: cart}}, ports: [{port}]"));
+        let old = yaml.replace("shop}", "shop, creationTimestamp: '2025-11-20T12:00:00Z'}");
+        assert_healthy(&old);
+        let error = "panic: dial tcp cart:8080: connect: connection refused";
+        assert_eq!(with_failing_client(&old, "cart:8080", error).cause, cause);
+    }
+}
+
+fn with_failing_client(yaml: &str, address: &str, error: &str) -> Finding {
+    let container = format!("{{name: app, env: [{{name: CART_ADDR, value: '{address}'}}]}}");
+    let client = checkout(&container, &crashing("exitCode: 1"));
+    crate::logs::findings(&format!("{yaml}---{client}"), &[error]).remove(0)
 }
 
 #[test]

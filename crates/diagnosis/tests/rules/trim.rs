@@ -22,6 +22,7 @@ pub(crate) fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
             [""; 0],
             "{finding:#?}"
         );
+        crate::safety::check(finding);
         crate::translation::check(finding);
     }
     complete

@@ -38,6 +38,7 @@ impl Case {
             pull_request: PullRequestState::Merged(merge),
             deploys: Some(Vec::new()),
             periods: Vec::new(),
+            is_closed: false,
             quiet_time: SignedDuration::from_mins(DAY),
             now: minute(0),
         };
@@ -147,6 +148,7 @@ fn facts_decide_stage_and_reason() {
     let (merged, quiet) = (Case::merged, Case::quiet);
     let pull_request = |state| merged().with(|it| it.facts.pull_request = state);
     let unwatched = |case: Case| case.with(|it| it.facts.deploys = None);
+    let closed = |case: Case| case.with(|it| it.facts.is_closed = true);
     let declared = |it: &mut FaultPeriod| it.is_open = true;
     #[rustfmt::skip]
     let table = [
@@ -186,7 +188,12 @@ fn facts_decide_stage_and_reason() {
         (quiet().outage(25, ended).rollback(27), 30, Stage::Failed, "Returned"),
         (quiet().rollback(25).outage(27, lasting), 200, Stage::Merged, "RolledBack"),
         (quiet().outage(25, unknown), 30, Stage::Unclear, "OtherIncident"),
-        (Case::not_seen().outage(3 * DAY, lasting), 3 * DAY + 5, Stage::Failed, "Returned"),
+        (Case::not_seen().outage(3 * DAY, lasting), 3 * DAY + 5, Stage::Failed, "Returned("),
+        // A stale pipeline deploys the release with the fault again.
+        (Case::not_seen().rollback(2 * DAY).outage(2 * DAY, lasting), 2 * DAY + 5, Stage::Failed, "ReturnedWithoutMerge"),
+        (Case::not_seen().with(|it| it.deploys().clear()).rollback(2 * DAY).outage(2 * DAY + 1, ended), 3 * DAY, Stage::Failed, "ReturnedWithoutMerge"),
+        (closed(quiet()).rollback(25).outage(27, lasting), 30, Stage::Failed, "ReturnedWithoutMerge"),
+        (closed(quiet()).rollback(25), 30, Stage::Merged, "RolledBack"),
     ];
     for (row, (mut case, at, stage, reason)) in table.into_iter().enumerate() {
         let found = format!("{:?}", case.check(at).unwrap());
@@ -209,7 +216,7 @@ fn outcome_stands_unless_fault_returns() {
         unclear.deploy(30, Some(true), Some(VerdictState::Healthy)),
         Case::not_seen(),
         Case::not_seen().outage(2 * DAY, unknown),
-        Case::not_seen().rollback(2 * DAY).outage(2 * DAY + 5, lasting),
+        Case::not_seen().rollback(2 * DAY),
     ] {
         assert_eq!(case.check(3 * DAY), None);
     }

@@ -4,15 +4,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{Review, effect::Effect};
-use crate::{
-    facts::{
-        Workload,
-        pod::{is_active, node_name, revision},
-        revisions,
-    },
-    graph::is_pool_label,
-    model::{Change, Remedy, change::DELETED},
-};
+use crate::{facts::revisions, model::Remedy};
 
 impl Review<'_, '_> {
     /// Returns the hold on a state that is known not to work.
@@ -69,56 +61,5 @@ impl Review<'_, '_> {
         } else {
             None
         }
-    }
-
-    /// Without its selector, a workload would move to nodes that were not meant for it, and stay.
-    pub(super) fn missing_nodes(&self, effect: &Effect<'_, '_>) -> Option<Phrase> {
-        let (Remedy::Correct { fields, .. }, Some(workload)) = (effect.remedy, effect.workload) else {
-            return None;
-        };
-        let is_loosened = (fields.iter()).any(|(field, value)| {
-            field.touches(&["nodeAffinity"]) || (field.touches(&["nodeSelector"]) && value.is_null())
-        });
-        // A selector that has just been written can be a mistake.
-        let is_suspected = effect.undone().any(|change| self.changes.contains(&change));
-        if is_loosened && !is_suspected && self.has_had_nodes(workload) {
-            let own = &workload.resource;
-            Some(phrase!(
-                "Opsdeck does not propose to remove the choice of nodes from {own}, because it names a pool that only lacks nodes at present. Restore the capacity of that pool."
-            ))
-        } else {
-            None
-        }
-    }
-
-    fn has_had_nodes(&self, workload: &Workload<'_>) -> bool {
-        let cluster = self.index.cluster;
-        let served = cluster
-            .past
-            .served
-            .get(&workload.resource)
-            .and_then(|it| it.revision.as_deref());
-        let mut waiting = workload
-            .pods
-            .iter()
-            .filter(|pod| is_active(pod) && node_name(pod).is_none());
-        if served.is_some() && waiting.any(|pod| revision(pod) == served) {
-            return true;
-        }
-        let Some(spec) = workload.spec() else { return false };
-        let affinity = spec.affinity.iter().filter_map(|it| it.node_affinity.as_ref());
-        let terms = affinity.filter_map(|it| it.required_during_scheduling_ignored_during_execution.as_ref());
-        let rules = terms
-            .flat_map(|it| &it.node_selector_terms)
-            .flat_map(|it| it.match_expressions.iter().flatten());
-        let of_rules = rules.flat_map(|rule| rule.values.iter().flatten().map(move |value| (&rule.key, value)));
-        let mut labels = spec.node_selector.iter().flatten().chain(of_rules);
-        labels.any(|(key, value)| {
-            let had_label = |change: &Change| {
-                let labels = change.earlier.as_ref().map(|node| &node["metadata"]["labels"]);
-                change.resource.kind == "Node" && change.field == DELETED && labels.is_some_and(|it| it[key] == **value)
-            };
-            is_pool_label(key) || cluster.observed_changes.iter().any(had_label)
-        })
     }
 }

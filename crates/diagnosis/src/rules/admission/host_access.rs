@@ -5,13 +5,13 @@ use opsdeck_api::{WorkloadKind, phrase};
 use crate::{
     facts::{Index, Workload},
     logs::vocabulary::TEXTS,
-    model::{Fix, ResourceRef, Verb, text::contains_any},
+    model::{Fix, ResourceRef, text::contains_any},
 };
 
 const PRIVILEGED_LEVEL: &str = "pod-security.kubernetes.io/enforce=privileged";
 
 /// Returns a fix that leaves a workload the access for which it is refused. It lowers a
-/// protection, so it is only printed.
+/// protection, so it has no command that changes anything.
 pub(super) fn keep(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<Fix> {
     if !TEXTS.host_access.occur_in(&message.to_lowercase()) {
         return None;
@@ -35,17 +35,15 @@ pub(super) fn keep(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
 
 fn raise_level(index: &Index<'_>, agent: &ResourceRef) -> Fix {
     let namespace = &agent.namespace;
-    let advice = phrase!(
+    let mut advice = phrase!(
         "An agent of the node usually needs this access. If you trust it, label the namespace {namespace} with \
          {}.",
         PRIVILEGED_LEVEL
     );
     let mut neighbors = index.workloads_in(namespace);
     if neighbors.any(|other| !WorkloadKind::runs_per_node(&other.resource.kind)) {
-        let text =
+        advice =
             phrase!("{advice} That also lifts the rules for its other workloads, so a namespace of its own is safer.");
-        return Fix::new(text).describe(&ResourceRef::new("Namespace", "", namespace));
     }
-    let label = Verb::Label.of(&ResourceRef::new("Namespace", "", namespace));
-    Fix::new(advice).command(label.with(&[PRIVILEGED_LEVEL, "--overwrite"]))
+    Fix::new(advice).describe(&ResourceRef::new("Namespace", "", namespace))
 }

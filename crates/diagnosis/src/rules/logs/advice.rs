@@ -346,7 +346,13 @@ fn make_writable(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: 
             of_mount.into_iter().chain(of_claim),
             "The program writes to this volume.",
         );
-        return edit_workload(pod, phrase!("Remove readOnly from the volume {name} and its mount.")).remedies(remedy);
+        return edit_workload(
+            pod,
+            phrase!(
+                "Remove readOnly from the volume {name} and its mount only if the program is meant to write there."
+            ),
+        )
+        .remedies(remedy);
     }
     let text = phrase!(
         "The pod mounts the volume {name} for writing, so the storage or the node has made it read-only, often after \
@@ -374,7 +380,7 @@ fn free_disk(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     let text = match volumes.as_slice() {
         [] => "Free disk space on the node, or give the container a volume.".into(),
         _ => phrase!(
-            "Free disk space, or enlarge the volume ({}).",
+            "Enlarge the volume ({}). Deleting files also frees space, but loses their data.",
             Phrase::join(volumes, ", ")
         ),
     };

@@ -15,7 +15,9 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
     let account = after("system:serviceaccount:", '"').and_then(|account| account.split_once(':'));
     let request = after("\" cannot ", ' ').zip(after(" resource \"", '"'));
     let (Some((namespace, account)), Some((verb, resource))) = (account, request) else {
-        let fix = Fix::new("Bind a role that allows the request to the service account.");
+        let fix = Fix::new(
+            "If this request has worked before, restore the role or the binding that has changed. Bind a further role only if the request is new.",
+        );
         return ("The API server refuses a request of its service account.".into(), fix);
     };
     let (group, target) = (after("API group \"", '"'), after("in the namespace \"", '"'));
@@ -57,6 +59,10 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
              account. The rights of default reach every pod that names no account."
         );
     }
+    fix.text = phrase!(
+        "If this request has worked before, restore the role or the binding that has changed. Otherwise: {}",
+        fix.text
+    );
     fix.quoted_creations = creations;
     (
         phrase!("Its service account {account} may not {verb} {resource}."),

@@ -33,7 +33,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     if has_own_users && contains(&["idmap", "mapped mount", "user namespace"]) {
         let detail = phrase!("The node {node} cannot create the user namespace that hostUsers: false asks for.");
         let symptom = pod.symptom(Cause::InvalidSecurityContext, detail);
-        let fix = "Remove hostUsers, or use nodes whose kernel, file systems and runtime support ID-mapped mounts.";
+        let fix = "Use nodes whose kernel, file systems and runtime support ID-mapped mounts. Remove hostUsers only if the pods need no such isolation.";
         return Some(symptom.evidence([event_evidence(event)]).fix(edit_workload(pod, fix)));
     }
     // containerd says "failed to setup network for sandbox", CRI-O "failed to create pod network

@@ -78,7 +78,7 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
         Decision::NoMachineType => (
             cause_of_refusal,
             "No machine type that the node pools allow fits the pod.".into(),
-            Fix::new("Allow more machine types in a node pool, or relax the requests and selectors of the pod.")
+            Fix::new("Allow more machine types in a node pool. Relax the requests and selectors of the pod only if they are a mistake.")
                 .command(Verb::Describe.with(&["nodepools.karpenter.sh"])),
         ),
     };

@@ -150,7 +150,7 @@ pub(super) fn anti_affinity(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Exp
     let relax = || {
         edit_workload(
             pod,
-            "Make the podAntiAffinity preferred instead of required, or add a node.",
+            "Add a node. Make the podAntiAffinity preferred only if the pods may fail together.",
         )
     };
     let rules = affinity_of(pod).and_then(|affinity| affinity.pod_anti_affinity.as_ref());
@@ -158,7 +158,7 @@ pub(super) fn anti_affinity(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Exp
     let term = terms.and_then(|terms| terms.first());
     let Some(term) = term else {
         if reason.text.contains("existing pods") {
-            let fix = "Add a node, or relax the podAntiAffinity of the other workload that selects this pod.";
+            let fix = "Add a node. Relax the podAntiAffinity of the other workload only if it may run beside this pod.";
             let detail = "The anti-affinity rules of running pods exclude the pod from their nodes.";
             return explanation(detail.into(), Fix::new(fix));
         }
@@ -192,7 +192,7 @@ pub(super) fn spread(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanatio
     } else {
         (
             phrase!("The topology spread constraints{keys} allow no free node."),
-            "Add a node where the fewest replicas run, raise maxSkew, or set whenUnsatisfiable to ScheduleAnyway.",
+            "Add a node where the fewest replicas run. Raise maxSkew or use ScheduleAnyway only if the pods may fail together.",
         )
     };
     Explanation::new(Cause::TopologySpreadConflict, detail, edit_workload(pod, fix)).remedies(edits::spread(pod))

@@ -93,7 +93,7 @@ pub(super) fn explain_reasons(pod: &PodContext<'_, '_>, reasons: &[Reason<'_>]) 
         None => Explanation::new(
             Cause::TaintNotTolerated,
             "The pod does not tolerate the taints of the nodes.",
-            Fix::new("Add a toleration to the workload, or remove the taint from a node.").list("", SHOW_TAINTS),
+            Fix::new("Provide a node without these taints. Add a toleration only if the tainted nodes are meant for the workload.").list("", SHOW_TAINTS),
         ),
     })
 }
@@ -125,10 +125,14 @@ fn not_tolerated(pod: &PodContext<'_, '_>, taint: &str, node: Option<&str>) -> E
         let describe = node.map(|node| Verb::Describe.with(&["node", node]));
         Fix::new(text).command(describe.unwrap_or_else(|| Verb::Get.with(SHOW_TAINTS)))
     } else if contains_any(taint, CONTROL_PLANE_TAINTS) {
-        let text = phrase!("Provide a worker node for the pod, or let the pod tolerate {taint}.");
+        let text = phrase!(
+            "Provide a worker node for the pod. Let it tolerate {taint} only if it may run on the control plane."
+        );
         edit_workload(pod, text)
     } else {
-        let text = phrase!("Add a toleration for {taint} to the workload, or remove the taint from {place}.");
+        let text = phrase!(
+            "Find out why the taint is on {place}, or provide another node. Add a toleration for {taint} only if the workload is meant to run there."
+        );
         edit_workload(pod, text)
     };
     let detail = phrase!("The pod does not tolerate the taint {taint} of {place}.");

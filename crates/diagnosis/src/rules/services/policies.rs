@@ -207,7 +207,10 @@ fn specs<'a>(policies: &[&'a NetworkPolicy]) -> impl Iterator<Item = &'a Network
 }
 
 fn blocked(cause: Cause, policy: ResourceRef, client: &Workload<'_>, detail: Phrase, advice: Phrase) -> Symptom {
-    let fix = Fix::new(advice).edit(&policy);
+    let fix = Fix::new(phrase!(
+        "Change the policy only if this connection is intended: {advice}"
+    ))
+    .edit(&policy);
     Symptom::new(cause, policy, Severity::Medium, detail)
         .titled("blocks connections")
         .confidence(0.7)

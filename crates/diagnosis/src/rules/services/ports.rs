@@ -8,18 +8,23 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 use super::{
+    clients::Client,
     containers,
     listeners::{self, Listener, Source, is_probed, mentions_port},
 };
 use crate::{
+    changes::weight::MAX_CHANGE_AGE,
     facts::{
         Index, Workload,
         address::is_auxiliary,
+        managers::last_write,
+        metadata::created,
         pod::is_active,
         revisions::earlier_specs,
         service::{is_headless, offered_ports, target_number},
     },
-    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
+    graph::{claims, errors::errors_since},
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom, time::TIME_TOLERANCE},
     rules::{logs::Listening, patch, probes::spec as probes},
 };
 
@@ -45,6 +50,7 @@ struct Route<'r, 'a> {
     service: &'r Service,
     port: &'r ServicePort,
     workloads: &'r [&'r Workload<'a>],
+    clients: &'r [Client<'r, 'a>],
 }
 
 /// Compares a port of a Service with the ports of the containers of its workloads.
@@ -53,12 +59,14 @@ pub(super) fn check<'a>(
     service: &Service,
     port: &ServicePort,
     workloads: &[&Workload<'a>],
+    clients: &[Client<'_, 'a>],
 ) -> Option<Symptom> {
     let route = Route {
         index,
         service,
         port,
         workloads,
+        clients,
     };
     let is_offered = |declared: &&ContainerPort| is_target(port, declared) && has_same_protocol(port, declared);
     if let Some(declared) = declared_ports(workloads).find(is_offered) {
@@ -84,6 +92,34 @@ impl<'a> Route<'_, 'a> {
             Certainty::Weak => (Severity::Medium, 0.4),
         };
         Symptom::new(cause, ResourceRef::of(self.service), severity, detail).confidence(confidence)
+    }
+
+    /// Returns whether more than the declared ports shows a problem. These are only information, so
+    /// a program can listen on other ports, and with another protocol.
+    fn is_shown(&self) -> bool {
+        let (index, resource) = (self.index, ResourceRef::of(self.service));
+        let mut errors = (self.clients.iter()).flat_map(|client| errors_since(index, client.workload, index.now));
+        claims::changes_of(index, &resource).any(|it| it.field.starts_with("spec.ports"))
+            || errors.any(|line| line.contains(&resource.name))
+    }
+
+    /// Returns whether the Service and its workloads have not changed for so long that somebody
+    /// would have noticed a mismatch. One that is already reported does not end with its age.
+    fn is_established(&self, cause: Cause) -> bool {
+        if self
+            .index
+            .cluster
+            .past
+            .has_reported(&ResourceRef::of(self.service), cause)
+        {
+            return false;
+        }
+        let workloads = self.workloads.iter().map(|it| (it.resource.kind.as_str(), it.metadata));
+        let mut objects = workloads.chain([("Service", Some(&self.service.metadata))]);
+        objects.all(|(kind, metadata)| {
+            let written = metadata.and_then(|it| last_write(kind, it).or(created(it)));
+            written.is_some_and(|time| self.index.age(time) > MAX_CHANGE_AGE)
+        })
     }
 
     /// Returns a fix that sets a field of the port of the Service.
@@ -183,6 +219,10 @@ impl<'a> Route<'_, 'a> {
             || actual != "TCP"
             || names.any(|name| TCP_PORTS.iter().any(|word| name.contains(word)))
             || self.specs().any(|container| is_probed(container, number));
+        let is_shown = is_named || self.is_shown();
+        if !is_shown && (!is_certain || self.is_established(Cause::ServiceProtocolMismatch)) {
+            return None;
+        }
         let used = protocol(&self.port.protocol);
         let detail = phrase!("The Service uses {used} for port {number}, but the container uses {actual}.");
         let symptom = self.symptom(
@@ -190,11 +230,15 @@ impl<'a> Route<'_, 'a> {
             Certainty::at_least_likely(is_certain),
             detail,
         );
-        Some(
-            symptom
-                .evidence([self.declarations()])
-                .fix(self.set("protocol", actual.into())),
-        )
+        let mut fix = self.set("protocol", actual.into());
+        let metadata = &self.service.metadata;
+        let times = last_write("Service", metadata).zip(created(metadata));
+        let is_edited = times.is_some_and(|(written, created)| written.duration_since(created) > TIME_TOLERANCE);
+        if !is_shown && !is_edited {
+            let text = phrase!("Check that the program does not listen on {used}. If so: {}", fix.text);
+            fix = Fix::new(text).edit(&ResourceRef::of(self.service));
+        }
+        Some(symptom.evidence([self.declarations()]).fix(fix))
     }
 
     fn wrong_name(&self) -> Option<Symptom> {
@@ -254,6 +298,9 @@ impl<'a> Route<'_, 'a> {
             })
         });
         if is_logged || self.specs().any(|container| mentions_port(container, number)) {
+            return None;
+        }
+        if self.is_established(Cause::ServicePortMismatch) && !self.is_shown() {
             return None;
         }
         let actual = left_over.container_port;

@@ -236,6 +236,55 @@ fn repeated_change_has_latest_rollout() {
     }
 }
 
+/// Builds the releases 1, 2, 1, 3 and 2, or without a rollback 1, 2, 3 and 2.
+fn deployed_again(kind: &'static str, was_rolled_back: bool) -> Vec<Value> {
+    let releases = Workload::new(kind).set(40, "image", "shop/web:2".into());
+    let releases = releases.set(12, "image", "shop/web:3".into());
+    let mut objects = releases.return_to(1).pod(2, State::Crashing).objects();
+    for (object, number) in objects.iter_mut().zip([if was_rolled_back { 3 } else { 1 }, 4, 5]) {
+        match kind {
+            "Deployment" => {
+                object["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = number.to_string().into()
+            }
+            _ => object["revision"] = number.into(),
+        }
+    }
+    let first_rollouts = [(2, "2", 2)].into_iter().chain(was_rolled_back.then_some((0, "1", 35)));
+    for (position, number, minutes_ago) in first_rollouts {
+        let reused = &mut objects[position]["metadata"];
+        let write = manager("kube-controller-manager", minutes_ago, json!({"f:revision": {}}));
+        match kind {
+            "Deployment" => reused["annotations"]["deployment.kubernetes.io/revision-history"] = number.into(),
+            _ => reused["managedFields"] = json!([write]),
+        }
+    }
+    objects
+}
+
+#[test]
+fn returned_release_yields_to_its_predecessor() {
+    for kind in ["Deployment", "StatefulSet", "DaemonSet"] {
+        let finding = first_finding(&cluster(&deployed_again(kind, true)));
+        assert_eq!(
+            descriptions(&finding),
+            ["container app: image shop/web:3 → shop/web:2, 2 min ago"]
+        );
+        assert_eq!(offered(&finding).as_deref(), Some("4"), "{kind}");
+    }
+}
+
+#[test]
+fn rollback_skips_no_revision_of_unknown_health() {
+    for kind in ["Deployment", "StatefulSet", "DaemonSet"] {
+        let finding = first_finding(&cluster(&deployed_again(kind, false)));
+        assert_eq!(
+            descriptions(&finding),
+            ["container app: image shop/web:3 → shop/web:2, 2 min ago"]
+        );
+        assert_eq!(offered(&finding), None, "{kind}");
+    }
+}
+
 #[test]
 fn crash_loop_has_its_first_failure() {
     let since = |objects: &[Value]| first_finding(&cluster(objects)).since.unwrap().to_string();

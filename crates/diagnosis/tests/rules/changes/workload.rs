@@ -80,6 +80,12 @@ impl Workload {
         self
     }
 
+    /// Makes the revision at a position the newest one.
+    pub(super) fn return_to(mut self, position: usize) -> Self {
+        self.revisions[position..].rotate_left(1);
+        self
+    }
+
     pub(super) fn managed_by(mut self, name: &str, minutes_ago: i64, container: Value) -> Self {
         let spec = json!({"f:spec": {"f:containers": {"k:{\"name\":\"app\"}": container}}});
         let fields = json!({"f:spec": {"f:template": spec}});

@@ -34,7 +34,7 @@ const MAX_ALERT_LEAD: SignedDuration = SignedDuration::from_mins(2);
 pub(super) type Incidents<'a> = BTreeMap<(ResourceRef, String), &'a Issue>;
 
 pub(super) struct Matches<'a> {
-    /// The latest incident of each problem.
+    /// The latest incident of each problem, unless its finding goes to another one.
     pub latest: Incidents<'a>,
     pub found: Vec<Match<'a>>,
     pub skipped: Vec<SkippedFinding>,
@@ -93,8 +93,14 @@ impl<'a> Matches<'a> {
             let previous = latest.get(&problem_of_finding(finding)).copied();
             Match::new(finding, previous, &mut candidates, observation, stored)
         });
+        let found: Vec<_> = found.collect();
+        // The earlier incident would otherwise tell other teams of the new outage, with its own
+        // number and acknowledgement.
+        for matched in found.iter().filter(|matched| matched.leaves_previous()) {
+            latest.remove(&problem_of_finding(matched.finding));
+        }
         Self {
-            found: found.collect(),
+            found,
             latest,
             skipped,
             absent: candidates.absent,
@@ -139,6 +145,10 @@ impl<'a> Match<'a> {
             matched.continues_other = true;
         }
         matched
+    }
+
+    fn leaves_previous(&self) -> bool {
+        self.continues_other || matches!(self.incident, Some((_, Seen::ReturnedLate | Seen::OtherFault)))
     }
 }
 

@@ -4,6 +4,8 @@ use crate::{
     incidents::record::{
         impact::{Impact, Spread},
         team_outages::{Team, TeamOutage},
+        responses,
+        status::is_open,
     },
     notifications::{
         record::alert::AlertKey,
@@ -106,6 +108,12 @@ pub(crate) fn problem<'a>(spread: &'a Spread, object: &'a ResourceRef) -> Routed
 
 pub(crate) fn owner<'a>(spread: &'a Spread, object: &ResourceRef) -> Option<&'a str> {
     Some(spread.owners.iter().find(|(_, first)| *first == object)?.0)
+}
+
+/// Returns whether somebody works on the cause. A closed incident that affects others is about to
+/// reopen, and its acknowledgement is of the earlier outage.
+pub(crate) fn is_attended(issue: &Issue) -> bool {
+    is_open(issue) && responses::is_acknowledged(issue)
 }
 
 pub(crate) fn key(issue: &Issue, route: &Route) -> AlertKey {

@@ -10,13 +10,12 @@ use crate::{
         record::{
             correction,
             impact::{self, HEALTHY_TIME, Impact},
-            responses,
         },
     },
     notifications::{
         events::{
             Incident,
-            affected::{key, outage, problem, selected, wants_end},
+            affected::{is_attended, key, outage, problem, selected, wants_end},
         },
         pacing::is_read_by_people,
         pagers::{Holders, is_paged},
@@ -78,14 +77,14 @@ pub(super) fn advance(
     }
     // The first notices say themselves whether the cause is acknowledged.
     record.has_told_acknowledgement =
-        !record.notices.is_empty() && (record.has_told_acknowledgement || responses::is_acknowledged(issue));
+        !record.notices.is_empty() && (record.has_told_acknowledgement || is_attended(issue));
     next_times.into_iter().min()
 }
 
 /// Tells the chats that somebody works on the cause. That happens once, so that the owner of the
 /// root cannot flood other teams. An alert keeps ringing, so a pager or a webhook gets nothing.
 fn tell_acknowledgement(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route], now: Timestamp) {
-    if record.has_told_acknowledgement || !responses::is_acknowledged(issue) {
+    if record.has_told_acknowledgement || !is_attended(issue) {
         return;
     }
     for route in routes {

@@ -9,10 +9,10 @@ use crate::{
     formats::{duration, text::clean},
     incidents::{
         evidence::{members, redaction},
-        record::{impact::Impact, responses, share_name},
+        record::{impact::Impact, share_name},
     },
     notifications::{
-        events::affected::{objects, owner},
+        events::affected::{is_attended, objects, owner},
         pacing::is_read_by_people,
         record::Entry,
         routing::route::Route,
@@ -117,7 +117,7 @@ impl Notice {
         if self.facts.is_over {
             return;
         }
-        let response = if entry.event == EventKind::Acknowledged || responses::is_acknowledged(issue) {
+        let response = if entry.event == EventKind::Acknowledged || is_attended(issue) {
             "Somebody has acknowledged the incident of the cause."
         } else {
             "Nobody has acknowledged the incident of the cause yet."

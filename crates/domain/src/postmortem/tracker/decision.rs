@@ -26,6 +26,8 @@ const RECOVERY_TIMEOUT: SignedDuration = SignedDuration::from_hours(1);
 const WATCH_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
 /// After a longer time without a check, the fault can have come and gone unseen.
 const MAX_WATCH_GAP: SignedDuration = SignedDuration::from_mins(30);
+/// A start from logs is that of an interval, so it can precede the deploy that has caused it.
+const START_TOLERANCE: SignedDuration = SignedDuration::from_secs(15);
 
 /// The facts about a pull request that the cluster and the journal can forget.
 #[serde_with::apply(Option => #[serde(default, skip_serializing_if = "Option::is_none")])]
@@ -76,6 +78,8 @@ pub struct Facts {
     /// see the workload.
     pub deploys: Option<Vec<Deploy>>,
     pub periods: Vec<FaultPeriod>,
+    /// The issue is closed in its tracker.
+    pub is_closed: bool,
     pub quiet_time: SignedDuration,
     pub now: Timestamp,
 }
@@ -94,12 +98,7 @@ pub fn decide(before: &Progress, facts: &Facts) -> Option<(Progress, Reason)> {
     let mut progress = before.clone();
     let mut reason = match before.stage {
         TrackedStage::Failed | TrackedStage::Unclear => return None,
-        TrackedStage::NotSeen => {
-            let run = Run::last(facts.deploys.as_ref()?)?;
-            let since = before.healthy_at.max(run.previous.map(|_| run.deploys[0].at))?;
-            let period = run.new_periods(facts, since).find(|it| it.is_same_fault)?;
-            Reason::Returned(period.clone())
-        }
+        TrackedStage::NotSeen => returned(facts.deploys.as_ref()?, facts, before.healthy_at?)?,
         _ => advance(&mut progress, facts),
     };
     if !matches!(reason, Reason::Quiet { .. } | Reason::NotSeen(_) | Reason::NotWatching) {
@@ -134,11 +133,31 @@ fn advance(progress: &mut Progress, facts: &Facts) -> Reason {
     if let Some(reason) = Run::last(deploys).and_then(|run| run.judge(progress, facts)) {
         return reason;
     }
+    // An open issue waits for the next release with the merge, but nobody looks at a closed one.
+    if facts.is_closed
+        && let Some(reason) = progress.healthy_at.and_then(|since| returned(deploys, facts, since))
+    {
+        return reason;
+    }
     match running.has_merge {
         None if running.at >= merge.at => Reason::NoCommit(running.clone()),
         _ if progress.deployed_at.is_some() => Reason::RolledBack,
         _ => Reason::NotDeployed,
     }
+}
+
+/// Returns the first return of the fault after `since`, in any release.
+fn returned(deploys: &[Deploy], facts: &Facts, since: Timestamp) -> Option<Reason> {
+    let returns = facts
+        .periods
+        .iter()
+        .filter(|it| it.is_same_fault && since < it.began_at);
+    let period = returns.min_by_key(|it| it.began_at)?.clone();
+    let release = (deploys.iter()).rfind(|it| it.at <= later(period.began_at, START_TOLERANCE));
+    Some(match release.and_then(|it| it.has_merge) {
+        Some(true) => Reason::Returned(period),
+        Some(false) | None => Reason::ReturnedWithoutMerge(period),
+    })
 }
 
 impl Progress {

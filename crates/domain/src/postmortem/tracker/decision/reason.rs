@@ -22,6 +22,7 @@ pub enum Reason {
     DeployFailed(Deploy),
     Stays(FaultPeriod),
     Returned(FaultPeriod),
+    ReturnedWithoutMerge(FaultPeriod),
     DeployUnclear(Deploy, UnclearReason),
     NoCommit(Deploy),
     NoReleases,
@@ -39,7 +40,9 @@ impl Reason {
             Self::NotWatching | Self::NotDeployed | Self::RolledBack => TrackedStage::Merged,
             Self::AwaitingVerdict | Self::AwaitingResolution | Self::Quiet { .. } => TrackedStage::Deployed,
             Self::NotSeen(_) => TrackedStage::NotSeen,
-            Self::DeployFailed(_) | Self::Stays(_) | Self::Returned(_) => TrackedStage::Failed,
+            Self::DeployFailed(_) | Self::Stays(_) | Self::Returned(_) | Self::ReturnedWithoutMerge(_) => {
+                TrackedStage::Failed
+            }
             Self::DeployUnclear(..)
             | Self::NoCommit(_)
             | Self::NoReleases
@@ -71,6 +74,10 @@ impl Reason {
             Self::DeployFailed(_) => phrase!("The deploy with the merge commit made things worse."),
             Self::Stays(_) => phrase!("The fault persisted after the deploy with the merge commit."),
             Self::Returned(_) => phrase!("The fault returned in a release with the merge commit."),
+            Self::ReturnedWithoutMerge(_) => phrase!(
+                "The fault returned in a release in which Opsdeck does not find the merge commit. Check whether an \
+                 older release was deployed again."
+            ),
             Self::DeployUnclear(_, UnclearReason::Unseen) => {
                 phrase!("Opsdeck did not watch the deploy with the merge commit.")
             }
@@ -108,7 +115,10 @@ impl Reason {
                 lines.extend(cause.map(|cause| format!("Problem: {cause}")));
                 lines
             }
-            Self::Stays(period) | Self::Returned(period) | Self::OtherIncident(period) => vec![
+            Self::Stays(period)
+            | Self::Returned(period)
+            | Self::ReturnedWithoutMerge(period)
+            | Self::OtherIncident(period) => vec![
                 format!("Incident: {}", period.incident),
                 format!("Began: {}", time(period.began_at)),
             ],
@@ -120,6 +130,7 @@ impl Reason {
     pub fn headline(&self) -> String {
         match self {
             Self::NotSeen(time) => format!("Not seen for {}", in_words(*time)),
+            Self::ReturnedWithoutMerge(_) => "Returned".into(),
             _ if self.stage(TrackedStage::Deployed) == TrackedStage::Failed => "Failed".into(),
             _ => "Unclear".into(),
         }

@@ -1,0 +1,29 @@
+# Nobody has rolled 2.0 back, so only the journal tells that its return is no rollback.
+start:
+  - node: node-1
+  - {deployment: catalog/pricing, replicas: 2}
+  - {log: catalog/pricing, every: 1s, lines: ['INFO:     10.244.1.17:48212 - "POST /v1/price HTTP/1.1" 200 OK']}
+at 1m:
+  - {rollout: catalog/pricing, image: "registry.example.com/pricing:2.0"}
+  - log: catalog/pricing
+    revision: 2
+    every: 1s
+    instead: true
+    lines: ["ERROR KeyError: 'percent'", 'INFO:     10.244.1.17:48212 - "POST /v1/price HTTP/1.1" 500 Internal Server Error']
+at 2m40s:
+  - {rollout: catalog/pricing, image: "registry.example.com/pricing:2.1"}
+at 7m:
+  - {restart: opsdeck, journal: true}
+at 8m:
+  - {rollout: catalog/pricing, image: "registry.example.com/pricing:2.0"}
+at 8m50s:
+  - {restart: opsdeck, journal: true}
+end: 10m
+expect:
+  incidents:
+    - object: catalog/pricing
+      suspects: "container app: image registry.example.com/pricing:2.1 → registry.example.com/pricing:2.0"
+  proposals:
+    - {object: catalog/pricing, state: Withdrawn, text: toRevision=1}
+    - {object: catalog/pricing, state: WaitingForApproval, text: toRevision=3}
+  pages: [{object: catalog/pricing, count: 2}]
