@@ -22,7 +22,9 @@
   namespace: namespace
   pod: pod
   served: 'reporter="destination"'
-  successful: 'response_code!~"0|5..", grpc_response_status!~"2|4|12|13|14|15"'
+  successful: 'response_code!~"5..", grpc_response_status!~"2|4|12|13|14|15"'
+  # Envoy records no status for a request whose client has disconnected.
+  abandoned: 'response_code="0", grpc_response_status!~"2|4|12|13|14|15"'
   sample:
     - 'namespace="shop",pod="$pod",reporter="destination"'
     - 'response_code="200"'
@@ -36,7 +38,7 @@
   sample:
     - 'namespace="shop",pod="waypoint",reporter="waypoint",destination_service_namespace="shop",destination_service_name="istio-ambient"'
     - 'response_code="200"'
-    - 'response_code="0"'
+    - 'response_code="503"'
 - id: linkerd
   counter: response_total
   histogram: response_latency_ms

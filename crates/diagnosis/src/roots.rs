@@ -2,7 +2,8 @@
 //!
 //! 1. `fold`: a problem that another one explains becomes its effect.
 //! 2. `shared`: failures with a common factor get one root. `table` has the kinds of factors.
-//! 3. `clients`: an established outage takes the further failures that point to it.
+//! 3. `clients`: an established outage takes the further failures that name it.
+//! 4. `guesses`: a failure that only resembles a client stays apart, and mentions the outage.
 
 mod autoscalers;
 mod clients;
@@ -10,6 +11,7 @@ mod factors;
 mod failure;
 mod fold;
 mod groups;
+mod guesses;
 mod identity;
 mod outage;
 mod recall;
@@ -149,6 +151,7 @@ pub(crate) fn find(
     clients::join_routers(index, &mut roots);
     waiting::await_others(index, &mut roots);
     roots.retain(|it| !it.is_recalled);
+    guesses::mention(index, &mut roots);
     let parts: Vec<Root> = roots.iter_mut().flat_map(|it| it.parts.drain(..)).collect();
     roots.extend(parts);
     for root in &mut roots {
@@ -240,6 +243,7 @@ fn merge(roots: Vec<Root>) -> Vec<Root> {
         same.is_overdue |= other.is_overdue;
         same.affected.extend(other.affected);
         same.consequence_of.extend(other.consequence_of);
+        same.guessed_causes.extend(other.guessed_causes);
     }
     merged
 }

@@ -8,6 +8,7 @@ files:
   moves: crates/diagnosis/src/rules/moves.rs
   nodes: crates/diagnosis/src/expected/nodes.rs
   node: crates/diagnosis/src/facts/node.rs
+  outage: crates/diagnosis/src/rules/signals/outage.rs
   rounds: crates/cluster/src/signals.rs
   shift: crates/diagnosis/src/rules/signals/shift.rs
   signals: crates/diagnosis/src/rules/signals.rs
@@ -42,6 +43,11 @@ pages:
       | One pod logs an error, and another does not | {deviations::FAILURES.1%} fail |
       | In a new pod | {deviations::NEARLY_ALL_REQUESTS%} are rejected |
       | In a new pod whose log names the reason | {deviations::REJECTIONS.1%} are rejected |
+    critical: |
+      | Failed requests are `critical` if | Aborted requests |
+      |---|---|
+      | {outage::MIN_SHARE%} fail for {outage::MIN_DURATION}. These must be at least {outage::MIN_FAILED} requests, and at least {outage::MIN_FACTOR} times the usual share. | do not count |
+      | {deviations::TOTAL_OUTAGE%} fail | count, because a server that hangs shows nothing else |
     latency: |
       | Traffic | What counts |
       |---|---|

@@ -190,7 +190,7 @@ pub(crate) fn is_failed_call(message: &str) -> bool {
 /// Returns the messages of the called workloads that were not always there, the best one first.
 fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) -> Vec<Fact> {
     let mut callees: BTreeSet<ResourceRef> = subjects.iter().flat_map(|workload| index.callees(workload)).collect();
-    let named = symptom.consequence_of.iter().chain(&symptom.blames);
+    let named = symptom.possible_causes().chain(&symptom.blames);
     callees.extend(named.flat_map(|object| index.with_backends(object)));
     // Any team can name a foreign Service in its variables, and must not get its log for that.
     callees.retain(|callee| has_say(&symptom.resource, callee) && subjects.iter().all(|it| it.resource != *callee));

@@ -204,7 +204,7 @@ fn has_peer(index: &Index<'_>, loss: &Loss) -> bool {
 
 /// Returns the objects whose short absence would explain a symptom.
 fn suspected(index: &Index<'_>, symptom: &Symptom) -> Vec<ResourceRef> {
-    let mut objects = symptom.consequence_of.clone();
+    let mut objects: Vec<_> = symptom.possible_causes().cloned().collect();
     // The edit that ends a switchover is blamed for the errors before it.
     let is_of_edit = symptom.resource.kind == "Service" && symptom.cause.is_measured();
     if symptom.cause == Cause::ServiceSelectorMismatch || is_of_edit {

@@ -283,7 +283,7 @@ pub(super) fn dependencies<'i, 'a>(
         None => index
             .callees(client)
             .into_iter()
-            .chain(symptom.consequence_of.clone())
+            .chain(symptom.possible_causes().cloned())
             .collect(),
     };
     needed.retain(|other| *other != client.resource);

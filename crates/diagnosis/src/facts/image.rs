@@ -66,6 +66,21 @@ impl<'a> Image<'a> {
         format!("{DOCKER_HUB}/{library}{path}")
     }
 
+    /// Returns the same name for all ways to write an image of Docker Hub.
+    pub(crate) fn full_name(self) -> String {
+        if self.is_on_docker_hub() {
+            self.on_docker_hub()
+        } else {
+            self.0.to_owned()
+        }
+    }
+
+    /// Returns the last part of the repository, with the tag.
+    pub(crate) fn short_name(self) -> &'a str {
+        let name = self.0.split('@').next().unwrap_or_default();
+        name.rsplit('/').next().unwrap_or_default()
+    }
+
     /// Describes the permission that nodes need, if the registry is that of a cloud.
     pub(crate) fn node_permission(self) -> Option<&'static str> {
         let (_, permission) = NODE_PERMISSIONS

@@ -48,6 +48,15 @@ pub(crate) fn spoken_by(server: &Workload<'_>) -> Protocols {
     Protocols::named_in(server.image().into_iter().chain([server.resource.name.as_str()])).with_ports(ports)
 }
 
+/// Clients have the names of protocols in their own names, too, so only a store speaks one.
+pub(crate) fn protocols_of_store(workload: &Workload<'_>) -> Protocols {
+    if is_store(workload) {
+        spoken_by(workload)
+    } else {
+        Protocols::default()
+    }
+}
+
 /// Leaves out init containers, which use the image of a server to wait for it or to prepare it.
 fn main_containers<'w>(workload: &'w Workload<'_>) -> &'w [Container] {
     workload

@@ -58,6 +58,12 @@ pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> 
     }
 }
 
+/// Returns whether a line has the name of a server outside of the cluster. An IP address can be
+/// that of a deleted pod.
+pub(crate) fn names_outside_host(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> bool {
+    target(index, workload, line).is_some_and(|it| is_host(&it) && !is_address(&it.name))
+}
+
 /// Returns the Service or the host in the settings of a workload, if they have no other one.
 pub(crate) fn only_server(index: &Index<'_>, workload: &ResourceRef) -> Option<ResourceRef> {
     let mut servers = index.needs(workload, Relation::Calls).into_iter().map(|edge| edge.to);

@@ -21,6 +21,10 @@ impl Protocols {
         Self(ports)
     }
 
+    pub(crate) fn union<'p>(all: impl IntoIterator<Item = &'p Self>) -> Self {
+        Self(all.into_iter().flat_map(|it| &it.0).copied().collect())
+    }
+
     pub(crate) fn with_ports(mut self, ports: impl IntoIterator<Item = u16>) -> Self {
         let is_known = |port: &u16| with_libraries().any(|program| program.port == Some(*port));
         self.0.extend(ports.into_iter().filter(is_known));

@@ -122,6 +122,12 @@ impl Request {
         self.status.is_some_and(|status| status >= CLIENT_CLOSED)
     }
 
+    /// Returns whether the client has stopped waiting. A server that hangs logs nothing else, so
+    /// such a request has also failed.
+    pub(crate) fn is_aborted(self) -> bool {
+        self.status == Some(CLIENT_CLOSED)
+    }
+
     /// Returns whether a proxy has got no response from its server.
     pub(crate) fn is_gateway_error(self) -> bool {
         matches!(self.status, Some(502..=504))

@@ -37,7 +37,6 @@ opsdeck_api::words! {
         FailedTogether = "it began to fail together with other workloads that use the same dependency",
         SameChange = "it has failed like others after the same change",
         SameError = "it has failed like others with the same error",
-        SameTime = "it has lost an unknown server during the only outage of a shared one",
         SameLoad = "the same load keeps the autoscaler at its maximum",
         Affected = "it is one of the affected objects",
     }

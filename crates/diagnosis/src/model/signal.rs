@@ -43,6 +43,8 @@ signals! {
     Requests: "requests_per_second", "requests", PerSecond;
     SuccessRatio: "success_ratio", "successful requests", Ratio;
     RejectedRatio: "rejected_ratio", "rejected requests", Ratio;
+    // The requests that count as failed only because their client has stopped waiting.
+    AbortedRatio: "aborted_ratio", "aborted requests", Ratio;
     LatencyMean: "latency_mean_seconds", "mean latency", Seconds;
     LatencyP50: "latency_p50_seconds", "median latency", Seconds;
     LatencyP90: "latency_p90_seconds", "p90 latency", Seconds;

@@ -39,6 +39,9 @@ pub(crate) struct Symptom {
     pub first_failure: Option<Timestamp>,
     /// Resources whose problems explain this one.
     pub consequence_of: Vec<ResourceRef>,
+    /// Workloads that only a namespace or a time links to this problem. Their routine work can
+    /// delay it, but their incidents never take it over.
+    pub guessed_causes: Vec<ResourceRef>,
     /// The Service, outside host or registry that the error names.
     pub blames: Option<ResourceRef>,
     /// True if the problem is reported before the settle time of its cause has passed.
@@ -65,6 +68,7 @@ impl Symptom {
             serving_since: None,
             first_failure: None,
             consequence_of: Vec::new(),
+            guessed_causes: Vec::new(),
             blames: None,
             is_overdue: false,
             is_led_by_callee: false,
@@ -110,6 +114,11 @@ impl Symptom {
     pub(crate) fn fix(mut self, fix: Fix) -> Self {
         self.fix = Some(fix);
         self
+    }
+
+    /// Returns the known and the guessed causes.
+    pub(crate) fn possible_causes(&self) -> impl Iterator<Item = &ResourceRef> {
+        self.consequence_of.iter().chain(&self.guessed_causes)
     }
 
     /// Returns the start of the problem, which for a crash loop is before the last crash.
@@ -164,7 +173,7 @@ opsdeck_api::words! {
         Medium = "medium",
         /// Fewer replicas serve than desired.
         High = "high",
-        /// No replica serves.
+        /// No replica serves, or a large share of the requests fails.
         Critical = "critical",
     }
 }

@@ -104,20 +104,12 @@ fn find(index: &Index<'_>, roots: &[Root]) -> Vec<Link> {
         let may_join = |outage: &Outage<'_>| !has_release_since(index, &problem.resource, outage.start);
         let found = others().filter_map(|it| Some((it.link(index, &failure, &calls)?, it)));
         let found = found.filter(|(_, it)| may_join(it));
-        let mut best = found.min_by_key(|(reason, it)| {
+        let best = found.min_by_key(|(reason, it)| {
             (
                 !tenants::may_absorb(it.root, problem, &[]),
                 *reason != FoldReason::NamedInError,
             )
         });
-        if best.is_none() && calls.is_empty() && failure.has_lost_unknown_server(index) {
-            let simultaneous: Vec<_> = others()
-                .filter(|it| it.coincides_with(&failure) && may_join(it))
-                .collect();
-            if let [only] = simultaneous[..] {
-                best = Some((FoldReason::SameTime, only));
-            }
-        }
         links.extend(best.map(link));
     }
     links

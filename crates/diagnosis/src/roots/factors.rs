@@ -2,6 +2,7 @@
 
 pub(super) mod agents;
 pub(super) mod errors;
+pub(super) mod images;
 pub(super) mod nodes;
 pub(super) mod releases;
 pub(super) mod servers;

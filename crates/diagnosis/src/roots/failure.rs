@@ -167,13 +167,34 @@ impl<'r> Failure<'r> {
             && !has_changed()
     }
 
+    /// Returns whether two failures have the same telling words, or the same server and protocol.
     pub(super) fn is_like(&self, other: &Self) -> bool {
+        let has_same_server = self.server.is_some() && self.server == other.server;
+        !self.has_other_server(other)
+            && ((has_same_server && self.has_same_protocol(other))
+                || other.wordings.iter().any(|it| self.has_wording(it)))
+    }
+
+    /// Each team can have its own server, so the same protocol alone links no failures.
+    pub(super) fn has_same_protocol(&self, other: &Self) -> bool {
         // An address that leads to no known server can be that of another one.
         let is_comparable =
             |it: &Self| !it.is_refused() && (!it.has_address || it.server.as_ref().is_some_and(is_host));
-        let have_same_protocol =
-            self.protocols.are_same_one(&other.protocols) && is_comparable(self) && is_comparable(other);
-        !self.has_other_server(other) && (have_same_protocol || other.wordings.iter().any(|it| self.has_wording(it)))
+        self.protocols.are_same_one(&other.protocols)
+            && is_comparable(self)
+            && is_comparable(other)
+            && !self.has_other_server(other)
+    }
+
+    /// Returns whether the errors of a driver are not about a lost server with these protocols.
+    /// It speaks another one, or reports what a server has answered, such as a duplicate key.
+    pub(super) fn is_about_other_store(&self, lost: &Protocols) -> bool {
+        if self.protocols.is_empty() || self.blames.is_some() {
+            return false;
+        }
+        let lacks_server = is_about_database(self.cause) && self.cause != Cause::DatabaseAuthenticationFailed;
+        let has_answer = !lacks_server && !self.errors.iter().any(|it| tells_of_absence(it));
+        has_answer || (!lost.is_empty() && !lost.overlap(&self.protocols))
     }
 
     /// Returns whether the deciding errors differ only in numbers and their authors' names.

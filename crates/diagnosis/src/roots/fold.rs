@@ -21,10 +21,11 @@ use crate::{
         Index, Workload,
         pod::{is_ready, node_name, ready_since},
         pod_context::needs_check,
+        stores::protocols_of_store,
     },
     graph::{
         Relation,
-        errors::{has_own_error, may_be_of_callee, only_server, target},
+        errors::{has_own_error, is_address, is_host, may_be_of_callee, only_server, target},
     },
     logs::built_in::connection_fault,
     model::{Basis, Cause, Depth, FoldReason, ResourceRef, Severity, time::MARGIN},
@@ -176,7 +177,7 @@ fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, Fold
             return Some((other, FoldReason::SameLoad));
         }
         let has_stopped = |other: usize| workers::explains(index, &problems[other], problem);
-        let other = first(&workers::candidates(index, problem), &has_stopped)?;
+        let other = first(&workers::named(index, problem), &has_stopped)?;
         Some((other, FoldReason::Dependency))
     };
     problems.iter().enumerate().map(explanation).collect()
@@ -229,7 +230,7 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     let outage = index
         .workload(&other.resource)
         .and(index.cluster.past.start_of(&other.resource, other.start()));
-    if crashes_by_itself(index, problem, other) || (is_client && has_failed_release(index, &problem.resource, outage)) {
+    if fails_by_itself(index, problem, other) || (is_client && has_failed_release(index, &problem.resource, outage)) {
         return true;
     }
     let is_foreign = other.resource.namespace != problem.resource.namespace;
@@ -241,10 +242,12 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     is_far && (has_own_error(problem) || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
 }
 
-/// Returns whether a client has crashed at another time than its server, with an unrelated error.
-fn crashes_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
-    let is_of_server = client.resource != server.resource && index.workload(&server.resource).is_some();
-    if client.cause != Cause::ApplicationCrash || !is_of_server {
+/// Returns whether a client has failed at another time than its server, with an unrelated error.
+fn fails_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
+    let Some(workload) = index.workload(&server.resource) else {
+        return false;
+    };
+    if client.resource == server.resource || !may_be_of_callee(client.cause) {
         return false;
     }
     let (past, failure) = (&index.cluster.past, Failure::of(index, client));
@@ -252,7 +255,9 @@ fn crashes_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
     let is_simultaneous = outage.is_none_or(|it| failure.start.duration_since(it).abs() <= MARGIN);
     let has_belonged = past.roots.get(&client.resource) == Some(&server.resource)
         && !fails_after_own_change(index, &client.resource, client.start().unwrap_or(index.now));
-    failure.is_own_crash() && !failure.names(&server.resource) && !is_simultaneous && !has_belonged
+    let is_unrelated = (failure.is_own_crash() && !failure.names(&server.resource))
+        || (workload.ready == 0 && failure.is_about_other_store(&protocols_of_store(workload)));
+    is_unrelated && !is_simultaneous && !has_belonged
 }
 
 /// Drops the links to a less severe problem of another namespace. A team's logs must not raise the
@@ -284,9 +289,13 @@ fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
         (is_effect && problem.cause != Cause::DeletionStuck) || problem.cause == Cause::DatabaseConnectionsExhausted;
     let mut dependencies = problem.consequence_of.clone();
     if can_follow && let Some(workload) = index.workload(&problem.resource) {
-        // An error that names one server speaks against those of other teams.
-        let is_possible =
-            |callee: &ResourceRef| problem.blames.is_none() || tenants::are_believed([&problem.resource], callee);
+        // An error that names one server speaks against those of other teams, and one that names
+        // an outside host against all.
+        let is_possible = |callee: &ResourceRef| match &problem.blames {
+            Some(named) if is_host(named) && !is_address(&named.name) => false,
+            Some(_) => tenants::are_believed([&problem.resource], callee),
+            None => true,
+        };
         dependencies.extend(index.callees(workload).into_iter().filter(is_possible));
         if problem.cause == Cause::InitContainerFailed {
             let jobs = index.needs(&problem.resource, Relation::WaitsFor).into_iter();

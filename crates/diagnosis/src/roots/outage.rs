@@ -9,7 +9,7 @@ use crate::{
     facts::{
         Index, Workload,
         image::is_public_registry,
-        stores::{is_store, spoken_by},
+        stores::{protocols_of_store, spoken_by},
     },
     graph::{
         Edge, Relation,
@@ -70,17 +70,17 @@ impl Server {
         }
     }
 
-    /// Clients have the names of protocols in their own names, too, so only a store speaks one.
     fn of_affected(workload: &Workload<'_>) -> Option<Self> {
         (is_down(workload) && !workload.services.is_empty()).then(|| Self {
             resource: workload.resource.clone(),
-            protocols: if is_store(workload) {
-                spoken_by(workload)
-            } else {
-                Protocols::default()
-            },
+            protocols: protocols_of_store(workload),
             is_down: true,
         })
+    }
+
+    /// A server without a pod refuses nobody, so its clients only mention their login.
+    fn fits(&self, failure: &Failure<'_>) -> bool {
+        self.protocols.overlap(&failure.protocols) && (self.is_down || !failure.is_refused())
     }
 }
 
@@ -141,31 +141,29 @@ impl<'r> Outage<'r> {
         let is_route = self.routes.iter().any(|it| it.name == other.resource.name)
             && !is_public_registry(&other.resource)
             && has_reached_router(other.evidence.iter().map(|it| it.text.as_str()));
-        let is_ours = is_route || self.has_address(&other.resource, other);
+        let is_ours = is_route || self.has_address(&other.resource);
         is_ours && (-MAX_LEAD..=SAME_START).contains(&delay)
     }
 
-    /// Returns whether an IP address in the errors of a problem is that of this named host. Unless
-    /// other errors tell the address of the host, its port decides.
-    fn has_address(&self, address: &ResourceRef, problem: &Root) -> bool {
-        let host = &self.root.resource;
-        if !is_host(host) || !is_host(address) || is_address(&host.name) || !is_address(&address.name) {
-            return false;
-        }
-        let mut known = self
-            .quoted
-            .iter()
-            .map(|(name, _)| name)
-            .filter(|it| is_address(it))
-            .peekable();
-        if known.peek().is_some() {
-            return known.any(|it| *it == address.name);
-        }
-        let mut ports = quoted_servers(problem).into_iter().filter_map(|(_, port)| port);
-        let is_quoted = |port: u16| !WEB_PORTS.contains(&port) && self.quoted.iter().any(|(_, it)| *it == Some(port));
-        ports.any(|port| is_quoted(port) || self.lost[0].protocols.has_port(port))
+    /// Returns whether the errors of the clients of this named host tell that it has an IP address.
+    fn has_address(&self, address: &ResourceRef) -> bool {
+        self.is_named_host() && is_ip_address(address) && self.quoted.iter().any(|(name, _)| *name == address.name)
     }
 
+    /// Returns whether no error tells the address of this named host, and a failure has its port.
+    fn has_port_of(&self, failure: &Failure<'_>) -> bool {
+        let is_quoted = |port: u16| !WEB_PORTS.contains(&port) && self.quoted.iter().any(|(_, it)| *it == Some(port));
+        self.is_named_host()
+            && failure.blames.as_ref().is_some_and(is_ip_address)
+            && !self.quoted.iter().any(|(name, _)| is_address(name))
+            && ports(failure).any(|port| is_quoted(port) || self.lost[0].protocols.has_port(port))
+    }
+
+    fn is_named_host(&self) -> bool {
+        is_host(&self.root.resource) && !is_address(&self.root.resource.name)
+    }
+
+    /// Returns the link of a failure whose errors or settings name this outage.
     /// `calls` are the servers in the settings of the client.
     pub(super) fn link(&self, index: &Index<'_>, failure: &Failure<'_>, calls: &[Edge]) -> Option<FoldReason> {
         let (problem, delay) = (failure.problem, failure.start.duration_since(self.start));
@@ -180,7 +178,7 @@ impl<'r> Outage<'r> {
         let names_route = || may_use_route && delay <= EFFECT_TIME && self.routes.iter().any(is_mentioned);
         // A server that checks a password works.
         let is_refused_login = problem.cause == Cause::DatabaseAuthenticationFailed;
-        let names_address = || delay <= SAME_START && problem.blames.iter().any(|it| self.has_address(it, problem));
+        let names_address = || delay <= SAME_START && problem.blames.iter().any(|it| self.has_address(it));
         if !is_refused_login && (is_named || names_route() || names_address()) {
             return Some(FoldReason::NamedInError);
         }
@@ -217,34 +215,56 @@ impl<'r> Outage<'r> {
                 FoldReason::Dependency
             });
         }
-        let is_prompt_client = server_calls().next().is_some() && delay <= MAX_LEAD && !is_refused_login;
+        let is_client = server_calls().next().is_some();
+        let is_prompt_client = is_client && delay <= MAX_LEAD && !is_refused_login;
         let names_server = || self.lost.iter().any(|it| failure.names(&it.resource));
         let is_about_server = is_prompt_client && (failure.may_be_about_server() || names_server());
-        let is_meant = || self.lost.iter().any(|it| self.is_meant_by(index, it, failure, delay));
-        if is_about_server || is_meant() {
+        let is_configured = || self.lost.iter().any(|it| self.is_configured(it, failure, delay));
+        let protocols = || Protocols::union(self.lost.iter().map(|it| &it.protocols));
+        if (is_about_server || is_configured()) && !failure.is_about_other_store(&protocols()) {
             return Some(FoldReason::Dependency);
         }
+        // The same error names a shared error. It tells nothing about the server of its author.
+        let is_alike = (is_client || !is_server) && self.has_error_of(failure, delay);
+        is_alike.then_some(FoldReason::SameError)
+    }
 
+    /// Returns whether the protocol, the words or the time of a failure suggest this outage.
+    pub(super) fn may_explain(&self, index: &Index<'_>, failure: &Failure<'_>) -> bool {
+        let delay = failure.start.duration_since(self.start);
+        let has_no_calls = || index.needs(&failure.resource, Relation::Calls).is_empty();
+        delay >= -MAX_LEAD
+            && ((delay <= SAME_START && self.has_port_of(failure))
+                || self.lost.iter().any(|it| self.may_be_meant(index, it, failure, delay))
+                || (failure.blames.is_none() && self.has_error_of(failure, delay))
+                || (self.coincides_with(failure) && has_no_calls() && failure.has_lost_unknown_server(index)))
+    }
+
+    fn has_error_of(&self, failure: &Failure<'_>, delay: SignedDuration) -> bool {
         // One team must not draw the failures of others into its incident by logging their errors.
         let alike = self.wordings.iter().filter(|(_, it)| failure.has_wording(it));
         let mut witnesses = alike.map(|(author, _)| author).peekable();
         let root = &self.root.resource;
         let is_shared =
             root.namespace.is_empty() && witnesses.peek().is_some() && tenants::is_widespread(root, &self.affected);
-        let is_alike = is_shared || tenants::are_believed(witnesses, &problem.resource);
-        (is_alike && delay <= EFFECT_TIME).then_some(FoldReason::SameError)
+        (is_shared || tenants::are_believed(witnesses, &failure.resource)) && delay <= EFFECT_TIME
     }
 
-    /// Returns whether errors that name only a kind of server are about this one.
-    fn is_meant_by(&self, index: &Index<'_>, server: &Server, failure: &Failure<'_>, delay: SignedDuration) -> bool {
+    /// Returns whether errors name only a kind of server, and the settings have this one for it.
+    fn is_configured(&self, server: &Server, failure: &Failure<'_>, delay: SignedDuration) -> bool {
+        server.fits(failure)
+            && failure.server.as_ref().is_some_and(|it| self.servers.contains(it))
+            && delay <= EFFECT_TIME
+    }
+
+    /// Returns whether errors that name only a kind of server can be about this one.
+    fn may_be_meant(&self, index: &Index<'_>, server: &Server, failure: &Failure<'_>, delay: SignedDuration) -> bool {
         let client = &failure.resource;
-        // A server without a pod refuses nobody, so its clients only mention their login.
-        if !server.protocols.overlap(&failure.protocols) || (failure.is_refused() && !server.is_down) {
+        if !server.fits(failure) {
             return false;
         }
         if let Some(configured) = &failure.server {
-            let is_ours = self.servers.contains(configured) || have_same_domain(configured, &server.resource);
-            return is_ours && delay <= EFFECT_TIME;
+            return have_same_domain(configured, &server.resource) && delay <= EFFECT_TIME;
         }
         // The address is in a Secret. A team's own server explains nothing in other namespaces.
         let has_other_users = if server.resource == self.root.resource {
@@ -257,7 +277,7 @@ impl<'r> Outage<'r> {
     }
 
     /// Returns whether this outage is wide, and began with a failure that names no server.
-    pub(super) fn coincides_with(&self, failure: &Failure<'_>) -> bool {
+    fn coincides_with(&self, failure: &Failure<'_>) -> bool {
         let delay = failure.start.duration_since(self.start);
         let root = &self.root.resource;
         let workloads = || {
@@ -275,6 +295,10 @@ impl<'r> Outage<'r> {
         let can_be_ours = self.is_of_dns || (failure.protocols.is_empty() && !failure.has_address);
         is_server && can_be_ours && tenants::is_widespread(root, workloads()) && (-MAX_LEAD..=limit).contains(&delay)
     }
+}
+
+fn is_ip_address(host: &ResourceRef) -> bool {
+    is_host(host) && is_address(&host.name)
 }
 
 fn is_down(workload: &Workload<'_>) -> bool {

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
-    factors::{Context, Factor, agents, errors, nodes, releases, servers, sidecars},
+    factors::{Context, Factor, agents, errors, images, nodes, releases, servers, sidecars},
     failure::Failure,
     groups::{Group, Member},
     vetoes::Veto,
@@ -161,6 +161,15 @@ pub(super) const RELEASES: &[Row] = &[
         factors: releases::edit,
         subject: "Same edit",
         advice: "Stop the rollout of this change.",
+        ..RELEASE
+    },
+    Row {
+        factors: images::missing,
+        are_alike: None,
+        subject: "Image {}",
+        advice: "Push the image, or correct its name or tag.",
+        // Each member has the severity of its own outage, and a preview environment pages nobody.
+        is_critical: |_| false,
         ..RELEASE
     },
 ];

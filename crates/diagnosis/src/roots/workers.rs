@@ -1,4 +1,4 @@
-//! Links a service to the workers for which it waits. Neither calls the other: both use a queue.
+//! Finds the workers for which a service may wait. Neither calls the other: both use a queue.
 
 use std::collections::BTreeSet;
 
@@ -53,6 +53,13 @@ pub(super) fn candidates(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> 
         is_named || (sharing.contains(&it.resource) && !serves_requests(index, it))
     });
     workers.map(|worker| worker.resource.clone()).collect()
+}
+
+/// Returns the candidates that the error of a service names.
+pub(super) fn named(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
+    let mut workers = candidates(index, problem);
+    workers.retain(|worker| logged_line(problem).is_some_and(|line| has_word(line, &worker.name)));
+    workers
 }
 
 /// Returns whether the problem of a worker has stopped its work in time to explain another one.

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     facts::{
-        PodContext,
+        PodContext, Workload,
         event::{event_evidence, event_message},
         image::{Image, registry_of},
         lean::Pod,
@@ -74,6 +74,17 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     }
     let evidence = evidence.unwrap_or_else(|| status_evidence(&container));
     Some(symptom.evidence([evidence]).confidence(confidence))
+}
+
+/// Returns the image that a symptom reports as missing.
+pub(crate) fn missing_image<'a>(workload: &Workload<'a>, symptom: &Symptom) -> Option<Image<'a>> {
+    if symptom.cause != Cause::ImageNotFound {
+        return None;
+    }
+    let all = workload.pods.iter().copied().flat_map(containers);
+    let mut images = all.filter(has_image_error).map(|it| image_of(&it));
+    let is_reported = |image: &&str| symptom.detail.values().contains(image);
+    images.find(is_reported).map(Image)
 }
 
 /// Returns whether an earlier revision has the same repository and the same credentials.

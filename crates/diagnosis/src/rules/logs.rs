@@ -264,7 +264,7 @@ fn explain_cause(
     let (reason, fix) = advice::advise(pod, container, pattern, error);
     let mut symptom = pod.symptom(cause, phrase!("{problem} {reason} {}", pod.workload.replicas()));
     if pattern.blames != Blame::Client
-        && let Some(database) = databases::find(pod, line)
+        && let Some(database) = databases::to_blame(pod, line)
         && database.resource != symptom.resource
         && (pattern.blames == Blame::Database || database.desired <= 1)
     {
@@ -294,12 +294,7 @@ fn explain_cause(
         services::explain_address(pod, &mut symptom);
     }
     if cause == Cause::DatabaseUnreachable {
-        // The address of the database can be in a Secret.
-        let neighbors = pod.index.workloads_in(&pod.workload.resource.namespace);
-        let databases = neighbors.filter(|workload| is_database(workload));
-        symptom
-            .consequence_of
-            .extend(databases.map(|database| database.resource.clone()));
+        databases::link(pod, error, &mut symptom);
     }
     symptom
 }

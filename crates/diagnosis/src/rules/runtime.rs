@@ -162,7 +162,7 @@ fn has_recovered(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ended:
 /// workload has become ready since then.
 fn retry_time(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, crash: &Symptom) -> Option<Timestamp> {
     let failed = finished_at(container.terminated()?)?;
-    let needed = crash.consequence_of.iter();
+    let needed = crash.possible_causes();
     let mut needed = needed.filter_map(|resource| pod.index.workload(resource));
     let is_repaired = needed.any(|workload| {
         let times = workload.pods.iter().filter_map(|pod| ready_since(pod));

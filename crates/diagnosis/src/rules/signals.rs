@@ -11,6 +11,7 @@ mod errors;
 mod fault;
 mod increases;
 mod origins;
+mod outage;
 mod rare;
 mod reasons;
 mod report;
@@ -47,7 +48,7 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
     let mut origins = trace.origins();
     // A timeout in a log names only the first callee, and signals can lead further.
     let is_timeout = |symptom: &Symptom| symptom.cause == Cause::NetworkLatency;
-    origins.retain(|origin| {
+    origins.retain_mut(|origin| {
         !joins_known_problem(
             &trace,
             origin,
@@ -57,7 +58,7 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
     origins.retain(|origin| !is_left_over(&trace, origin));
     symptoms.extend(unreliable_node(&trace, &mut origins));
     let mut origins = trace.merge_unexplained(origins);
-    origins.retain(|origin| {
+    origins.retain_mut(|origin| {
         !joins_known_problem(
             &trace,
             origin,
@@ -69,12 +70,15 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
 }
 
 /// Adds the deviations to a recent problem of their origin, or of something that it calls.
-fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, symptoms: Vec<&mut Symptom>) -> bool {
-    let own = &origin.workload.resource;
-    let mut related = trace.index.callees(origin.workload);
-    related.extend(origin.workload.services.iter().map(|service| ResourceRef::of(*service)));
+fn joins_known_problem(trace: &Trace<'_, '_>, origin: &mut Origin<'_, '_>, symptoms: Vec<&mut Symptom>) -> bool {
+    let workload = origin.workload;
+    let own = &workload.resource;
+    let mut related = trace.index.callees(workload);
+    related.extend(workload.services.iter().map(|service| ResourceRef::of(*service)));
+    let is_linked = |symptom: &Symptom| {
+        symptom.resource == *own || related.contains(&symptom.resource) || symptom.affected.contains(own)
+    };
     let explains = |symptom: &Symptom| {
-        let is_related = symptom.resource == *own || related.contains(&symptom.resource);
         // Not all calls are known, so a workload that stopped serving at that time counts, too.
         let has_stopped = |other: &Workload<'_>| other.ready == 0 && !other.services.is_empty();
         let is_same_start = |since| origin.start.duration_since(since).abs() <= origins::SAME_START;
@@ -82,23 +86,25 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, symptoms:
             && symptom.resource.namespace == own.namespace
             && trace.index.workload(&symptom.resource).is_some_and(has_stopped)
             && symptom.since.is_some_and(is_same_start);
-        let is_related = is_related || is_concurrent;
         let is_recent = |since| origin.start.duration_since(since) <= SIGNAL_WINDOW;
         // The stage `roots` weighs what a log says about another namespace.
         let is_foreign = ![own.namespace.as_str(), ""].contains(&symptom.resource.namespace.as_str());
         symptom.is_relevant()
-            && (is_related || symptom.affected.contains(own))
+            && (is_linked(symptom) || is_concurrent)
             && symptom.since.is_none_or(is_recent)
             && !is_foreign
             && !settle::is_premature(trace.index, symptom)
             // Each write is unread for a moment, also that of a callee.
             && (symptom.cause != Cause::ChangeNotObserved || settle::has_settled(trace.index, symptom))
     };
-    let Some(known) = symptoms
-        .into_iter()
-        .filter(|it| explains(it))
-        .max_by_key(|known| known.severity)
-    else {
+    let mut candidates = symptoms;
+    candidates.retain(|it| explains(it));
+    // A guess must not take a page away.
+    if origin.severity == Severity::Critical {
+        let guessed = candidates.extract_if(.., |it| !is_linked(it));
+        origin.guessed_causes.extend(guessed.map(|it| it.resource.clone()));
+    }
+    let Some(known) = candidates.into_iter().max_by_key(|known| known.severity) else {
         return false;
     };
     known.severity = known.severity.max(origin.severity);
@@ -159,14 +165,15 @@ fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> 
     };
     let node = lossy.map(|(node, _)| node.name.as_str()).or_else(shared)?;
     let resource = ResourceRef::new("Node", "", node);
-    let on_node: Vec<_> = origins.extract_if(.., |origin| is_on(origin, node)).collect();
+    // A tenant's log must not open a critical incident of a node, so such a workload keeps its own.
+    let is_covered = |origin: &mut Origin<'_, '_>| is_on(origin, node) && origin.severity < Severity::Critical;
+    let on_node: Vec<_> = origins.extract_if(.., is_covered).collect();
     let detail = match lossy {
         Some(_) => phrase!("The node {node} loses packets, and the requests to its pods are slow or fail."),
         None => phrase!("Several workloads became slow at once. All of their pods run on the node {node}."),
     };
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.");
-    // A tenant's log must not open a critical incident of a node.
-    let severity = on_node.iter().map(|origin| origin.severity).max()?.min(Severity::High);
+    let severity = on_node.iter().map(|origin| origin.severity).max()?;
     let mut symptom = Symptom::new(Cause::NodeNetworkDegraded, resource.clone(), severity, detail)
         .since(on_node.iter().map(|origin| origin.start).min())
         .confidence(if lossy.is_some() { 0.8 } else { 0.6 })

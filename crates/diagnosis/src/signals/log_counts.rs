@@ -344,6 +344,9 @@ impl LogCounts {
                 of_requests(&|i| (i.requests > 0).then(|| 1.0 - f64::from(i.failed) / f64::from(i.requests)))
             }
             Signal::RejectedRatio => of_requests(&|i| (i.requests > 0).then(|| i.rejected_ratio())),
+            Signal::AbortedRatio => {
+                of_requests(&|i| (i.requests > 0).then(|| f64::from(i.aborted) / f64::from(i.requests)))
+            }
             Signal::LatencyP50 => latency(0),
             Signal::LatencyP90 => latency(1),
             Signal::LogErrors => {

@@ -7,6 +7,7 @@ mod hints;
 mod history;
 mod innocent;
 mod neighbors;
+mod outages;
 mod reasons;
 mod restarts;
 mod sampling;

@@ -191,7 +191,6 @@ pub fn link_text(link: FoldReason) -> &'static str {
         FoldReason::FailedTogether => "Workloads that use the same dependency began to fail together.",
         FoldReason::SameChange => "The failures follow the same change.",
         FoldReason::SameError => "The failures have the same error.",
-        FoldReason::SameTime => "A connection was lost during the only outage of a shared server.",
         FoldReason::SameLoad => "The same load keeps the autoscaler at its maximum.",
     }
 }

@@ -192,6 +192,13 @@ pub(crate) async fn create_broken_pod(client: &Client, name: &str) {
     create_pod(client, name, json!([]), false).await;
 }
 
+/// Creates a pod that gets an incident of its own. Those that lack the same image share one.
+async fn create_pod_with_own_image(client: &Client, name: &str) {
+    let spec = json!({"nodeName": "one", "containers": [{"name": "app", "image": format!("{name}:9")}]});
+    let pod = json!({"metadata": {"name": name}, "spec": spec, "status": pod_status(false)});
+    create(client, "Pod", "v1", pod).await;
+}
+
 async fn set_ready(client: &Client, pod: &str, is_ready: bool) {
     let pods: Api<Pod> = Api::namespaced(client.clone(), NAMESPACE);
     let status = Patch::Merge(json!({"status": pod_status(is_ready)}));
@@ -419,7 +426,7 @@ async fn kill_leaders_during_storm(rounds: usize, pods_per_round: usize) {
     let leases: Api<Lease> = Api::namespaced(client.clone(), OPERATOR_NAMESPACE);
     for round in 0..rounds {
         let pods = (0..pods_per_round).map(|pod| format!("pod-{round}-{pod}"));
-        join_all(pods.map(async |pod| create_broken_pod(&client, &pod).await)).await;
+        join_all(pods.map(async |pod| create_pod_with_own_image(&client, &pod).await)).await;
         let prefix = format!("pod-{round}-");
         wait_until("an incident of this round is open", async || {
             let issues = cluster.versions(Kind::Issue).await;
@@ -522,11 +529,11 @@ async fn measure_time_until_incident() {
     cluster.install_crds(|_| true).await;
     let server = TestServer::start(&cluster.kubeconfig(ADMIN)).await;
     // The first incident also waits for the start of the server.
-    create_broken_pod(&client, "pod-1").await;
+    create_pod_with_own_image(&client, "pod-1").await;
     wait_for_incidents(&server, 1).await;
     for count in 2..=6 {
         let started = Instant::now();
-        create_broken_pod(&client, &format!("pod-{count}")).await;
+        create_pod_with_own_image(&client, &format!("pod-{count}")).await;
         wait_for_incidents(&server, count).await;
         println!("broken pod to incident in the API: {:?}", started.elapsed());
     }

@@ -50,7 +50,12 @@ pub(crate) fn host(context: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Fact
             .iter()
             .filter(|it| other.former.as_ref() == Some(*it) && is_host(it));
         let is_timely = began_together(failure, other) || former.clone().next().is_some();
-        let named = failure.server.iter().chain(&other.server).filter(|it| is_host(it));
+        // The host that only the other one names can open an incident, but takes nobody into an
+        // open one.
+        let of_other = other.server.iter().filter(|host| {
+            !identity::is_reported(context.index, host) || identity::resumed(context.index).any(|it| it == *host)
+        });
+        let named = failure.server.iter().chain(of_other).filter(|it| is_host(it));
         let candidates: Vec<_> = former.chain(named).filter(|it| !hosts.contains(it)).collect();
         if is_timely && !candidates.is_empty() && failure.is_like(other) {
             hosts.extend(candidates);

@@ -106,7 +106,7 @@ fn factor(name: &str, is_specific: bool) -> Factor {
 pub(crate) fn have_same_setting_fault(a: &Failure<'_>, b: &Failure<'_>) -> bool {
     let is_only_setting = !has_new_image(a) && !has_new_image(b) && have_same_edit(a, b);
     let have_same_state = a.errors.is_empty() && b.errors.is_empty() && a.cause == b.cause;
-    are_close(a, b) && (is_only_setting || have_same_state || a.is_like(b) || a.has_same_error(b))
+    are_close(a, b) && (is_only_setting || have_same_state || fail_alike(a, b))
 }
 
 /// New code has faults of its own, so the errors must be alike. Without one of the logs, the image
@@ -116,7 +116,12 @@ pub(crate) fn have_same_image_fault(a: &Failure<'_>, b: &Failure<'_>) -> bool {
     let stands_for = |read: &Failure<'_>, unread: &Failure<'_>| {
         unread.lacks_log && !read.errors.is_empty() && have_same_image(read, unread)
     };
-    are_close(a, b) && (a.is_like(b) || a.has_same_error(b) || lack_same_part() || stands_for(a, b) || stands_for(b, a))
+    are_close(a, b) && (fail_alike(a, b) || lack_same_part() || stands_for(a, b) || stands_for(b, a))
+}
+
+/// Both have failed after the same kind of release, so the protocol of their errors is enough.
+fn fail_alike(a: &Failure<'_>, b: &Failure<'_>) -> bool {
+    a.is_like(b) || a.has_same_protocol(b) || a.has_same_error(b)
 }
 
 fn have_same_image(a: &Failure<'_>, b: &Failure<'_>) -> bool {

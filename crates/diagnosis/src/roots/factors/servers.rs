@@ -215,13 +215,8 @@ fn refusal_by(index: &Index<'_>, failure: &Failure<'_>, store: &Workload<'_>) ->
     if !is_any_login && !failure.protocols.overlap(&protocols) {
         return None;
     }
-    if index.callers(server).contains(&failure.resource) {
-        return Some(Strength::Witness);
-    }
-    // The address of a store is usually in a Secret.
-    failure
-        .can_mean(index, server, &protocols)
-        .then_some(Strength::Possible)
+    let is_configured = index.callers(server).contains(&failure.resource);
+    is_configured.then_some(Strength::Witness)
 }
 
 /// A ready workload that has begun to log errors does not show that its server works.

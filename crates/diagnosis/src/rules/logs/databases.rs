@@ -1,5 +1,7 @@
 //! Finds the database that an error of a client is about.
 
+use std::ptr;
+
 use jiff::SignedDuration;
 
 pub(crate) use crate::facts::stores::{is_database, is_store};
@@ -9,8 +11,13 @@ use crate::{
         address::has_number,
         metadata::{created, name},
     },
-    graph::{claims, hosts},
-    logs::programs::Role,
+    graph::{
+        claims,
+        errors::names_outside_host,
+        hosts::{self, Host},
+    },
+    logs::{programs::Role, servers::servers},
+    model::Symptom,
     rules::services,
 };
 
@@ -29,37 +36,86 @@ pub(crate) fn is_error_of_database(line: &str, workload: &Workload<'_>) -> bool 
 
 /// Returns the database that an error of a client is about, if it runs in the cluster.
 pub(super) fn find<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i Workload<'a>> {
+    named(pod, error).or_else(|| guess(pod, error))
+}
+
+/// Returns the database that gets the problem of a client. A guessed one can open an incident,
+/// but must not take the client into one that somebody may have acknowledged.
+pub(super) fn to_blame<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i Workload<'a>> {
+    let past = &pod.index.cluster.past;
+    named(pod, error).or_else(|| {
+        let database = guess(pod, error)?;
+        let is_reported = past.reported.keys().any(|(object, _)| *object == database.resource);
+        // A new process does not know the clients of an incident.
+        let has_client =
+            past.roots.get(&pod.workload.resource) == Some(&database.resource) || past.resumption.is_some();
+        (database.has_all_replicas() && (!is_reported || has_client)).then_some(database)
+    })
+}
+
+/// Notes the databases in its namespace that a client can have failed to reach.
+pub(super) fn link(pod: &PodContext<'_, '_>, error: &str, symptom: &mut Symptom) {
     let (index, client) = (pod.index, pod.workload);
+    if names_outside_host(index, client, error) {
+        return;
+    }
+    let (host, fits) = (hosts::look_up(index, client, error).map(|it| it.host), fits(error));
+    for database in index.workloads_in(&client.resource.namespace).filter(|it| fits(it)) {
+        if matches!(host, Some(Host::Pod(named)) if database.pods.iter().any(|it| ptr::eq(*it, named))) {
+            symptom.consequence_of.push(database.resource.clone());
+        } else {
+            symptom.guessed_causes.push(database.resource.clone());
+        }
+    }
+}
+
+/// Returns a test for the databases of the kind that an error tells, or else for all.
+fn fits(error: &str) -> impl Fn(&Workload<'_>) -> bool + use<> {
     let lower = error.to_lowercase();
     let engine = Role::Database.programs().find(|engine| {
         engine.port.is_some_and(|port| has_number(&lower, i32::from(port))) || engine.errors.occur_in(&lower)
     });
-    let fits = |workload: &&Workload<'_>| is_database(workload) && engine.is_none_or(|engine| engine.runs_in(workload));
-    if fits(&client) {
+    move |workload| is_database(workload) && engine.is_none_or(|engine| engine.runs_in(workload))
+}
+
+/// Returns the database that an error or the settings of a client name.
+fn named<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i Workload<'a>> {
+    let (index, client, fits) = (pod.index, pod.workload, fits(error));
+    if fits(client) {
         return Some(client);
     }
-    let addressed = hosts::look_up(index, client, error).and_then(hosts::Target::service);
-    // A line in a log must not cause a finding in another namespace.
-    if addressed.is_some_and(|service| service.metadata.namespace.as_ref() != Some(&client.resource.namespace)) {
+    if is_elsewhere(pod, error) {
         return None;
     }
+    let addressed = hosts::look_up(index, client, error).and_then(hosts::Target::service);
     let named = addressed.or_else(|| services::named_service(index, client, error));
     let named = named.map(|service| index.with_workloads(service));
     let callees = index.callees(client).into_iter();
     let callees = callees.filter(|callee| claims::has_say(&client.resource, callee));
     let used = named.into_iter().flatten().chain(callees);
-    let known = used.filter_map(|resource| index.workload(&resource)).find(fits);
-    known.or_else(|| guess(index, client, fits))
+    used.filter_map(|resource| index.workload(&resource))
+        .find(|it| fits(it))
+}
+
+/// Returns whether an error names an outside host, or a Service of another namespace. A line in a
+/// log must not cause a finding there.
+fn is_elsewhere(pod: &PodContext<'_, '_>, error: &str) -> bool {
+    let (index, client) = (pod.index, pod.workload);
+    let addressed = hosts::look_up(index, client, error).and_then(hosts::Target::service);
+    addressed.is_some_and(|service| service.metadata.namespace.as_ref() != Some(&client.resource.namespace))
+        || names_outside_host(index, client, error)
 }
 
 /// Returns the only database in the namespace of a client, or the only one that is named after the
 /// client. The address is usually in a Secret, which is never read.
-fn guess<'i, 'a>(
-    index: &'i Index<'a>,
-    client: &Workload<'_>,
-    fits: impl Fn(&&'i Workload<'a>) -> bool,
-) -> Option<&'i Workload<'a>> {
-    let mut databases: Vec<_> = index.workloads_in(&client.resource.namespace).filter(fits).collect();
+fn guess<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i Workload<'a>> {
+    let (index, client, fits) = (pod.index, pod.workload, fits(error));
+    let has_unknown_address = !servers(error).is_empty() && hosts::look_up(index, client, error).is_none();
+    if has_unknown_address || is_elsewhere(pod, error) {
+        return None;
+    }
+    let neighbors = index.workloads_in(&client.resource.namespace);
+    let mut databases: Vec<_> = neighbors.filter(|it| fits(it)).collect();
     if databases.len() > 1 {
         let application = client.resource.name.split('-').next()?;
         databases.retain(|database| database.resource.name.starts_with(application));

@@ -64,7 +64,7 @@ impl<'i, 'a> Dependents<'i, 'a> {
     fn user(&self, workload: &Workload<'_>, service: &ResourceRef) -> Option<&'i ResourceRef> {
         let index = self.index;
         let failing = self.symptoms.iter().filter(|symptom| {
-            let mut named = symptom.consequence_of.iter().chain(&symptom.blames);
+            let mut named = symptom.possible_causes().chain(&symptom.blames);
             let is_silent_caller = || {
                 symptom.cause == Cause::ProbeFailed && index.users(service, Relation::Calls).contains(&symptom.resource)
             };

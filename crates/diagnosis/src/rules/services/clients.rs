@@ -16,7 +16,7 @@ use crate::{
         selection::{ServiceKey, key},
         service::{is_headless, offered_ports},
     },
-    graph::{claims, hosts},
+    graph::{claims, errors::names_outside_host, hosts},
     model::{
         Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom, Verb,
         spelling::{is_misspelling, is_typo},
@@ -367,7 +367,10 @@ pub(crate) fn explain_address(pod: &PodContext<'_, '_>, symptom: &mut Symptom) {
     let log = texts.join(" ");
     let is_unknown_host = symptom.cause == Cause::DNSResolutionFailed;
     let addressed = || hosts::look_up(index, workload, &log)?.service();
-    if let Some(service) = addressed().or_else(|| named_service(index, workload, &log)) {
+    // `postgres.example.com` is not the Service `postgres`, unless that name is mistyped.
+    let may_be_inside = is_unknown_host || !names_outside_host(index, workload, &log);
+    let mentioned = || may_be_inside.then(|| named_service(index, workload, &log))?;
+    if let Some(service) = addressed().or_else(mentioned) {
         let cluster_dns = dns::service_of(index, workload).filter(|_| is_unknown_host);
         let services = [service].into_iter().chain(cluster_dns);
         symptom

@@ -5,6 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::{
     errors::{LoggedError, logged_error},
     fault::{Baseline, Fault},
+    outage,
     shift::Rise,
     totals,
     usage::{Surge, cpu_shortage},
@@ -35,6 +36,8 @@ const SEVERE_DELAY: f64 = 1.0;
 const OWN_NOTICED_DELAY: f64 = 5.0;
 /// This share of failed requests is never the normal state.
 const MOST_REQUESTS: f64 = 0.5;
+/// From this share on, failed requests are critical at once.
+const TOTAL_OUTAGE: f64 = 0.9;
 /// Without the time before, only this share of rejected requests is unusual.
 const NEARLY_ALL_REQUESTS: f64 = 0.8;
 /// Checks of load balancers are often rejected, but are fewer per second.
@@ -69,6 +72,8 @@ pub(super) const fn rise(factor: f64, amount: f64, seconds: [i64; 2], is_rate: b
 pub(super) struct Deviations<'a> {
     /// The share of failed requests.
     pub failures: Option<Fault>,
+    /// A large share has failed for long enough to page.
+    is_outage: bool,
     /// The share of requests with a status 4xx. Clients can cause them, so they need a change.
     pub rejections: Option<Fault>,
     /// The 90th or 95th percentile, or the mean of metrics without buckets.
@@ -168,8 +173,10 @@ impl<'a> Deviations<'a> {
         let new_error = error.as_ref().map(|error| error.fault).filter(Fault::has_risen);
         // A request that ends in an exception often gets no line in the access log.
         let have_ended = new_error.is_some_and(|error| have_ended(&requests, error.start));
+        let failures = failing.filter(is_failure).or(by_totals);
         let mut deviations = Self {
-            failures: failing.filter(is_failure).or(by_totals),
+            failures,
+            is_outage: failures.is_some() && outage::is_critical(index, resource, (&failed, &episodes), &requests),
             rejections: rejections
                 .filter(|it| !is_opsdeck && is_rejection(it) && !successes_continue(it, &requests, &rejected)),
             latency: delay,
@@ -204,9 +211,12 @@ impl<'a> Deviations<'a> {
 
     /// Returns the effect on users, if the requests of this workload show one.
     pub(super) fn severity(&self) -> Option<Severity> {
-        let of_failures = self.failures.map(|fault| match fault.now {
-            0.9.. => Severity::Critical,
-            _ => Severity::High,
+        let of_failures = self.failures.map(|fault| {
+            if self.is_outage || fault.now >= TOTAL_OUTAGE {
+                Severity::Critical
+            } else {
+                Severity::High
+            }
         });
         let of_latency = self.latency.and_then(|fault| match fault.amount() {
             SEVERE_DELAY.. => Some(Severity::High),

@@ -22,7 +22,7 @@ use crate::{
         sampled::{ends_service, is_fatal_to_requests, team_error},
     },
     model::{Cause, Change, ResourceRef, Severity, remedy::FIELD_MANAGER, settings::words, time::after},
-    rules::{is_store, logs},
+    rules::{is_store, logs, routers::is_router},
 };
 
 /// An error that first appears so near the start of rejections speaks against the clients.
@@ -56,6 +56,8 @@ pub(super) struct Origin<'i, 'a> {
     pub is_unresponsive: bool,
     /// A change, a lack of CPU or a known error shows that the cause is in this workload.
     pub is_explained: bool,
+    /// The failing workloads that only the namespace and the time link to this one.
+    pub guessed_causes: Vec<ResourceRef>,
 }
 
 /// The deviations of all workloads.
@@ -104,15 +106,25 @@ impl<'i, 'a> Trace<'i, 'a> {
         }
         let problems: Vec<_> = starts.iter().map(|(w, _, start)| (&w.resource, *start)).collect();
         let changes = RecentChanges::new(self.index, &problems);
-        let found = starts.into_iter().filter_map(|(workload, deviations, start)| {
+        let mut found = Vec::new();
+        for (workload, deviations, start) in starts {
             let severity = self.severity(workload, deviations, &changes);
-            let severity = severity.max(self.severity_for_callers(workload))?;
-            let mut origin = self.follow(workload, start, severity, &changes);
+            let Some(severity) = severity.max(self.severity_for_callers(workload)) else {
+                continue;
+            };
+            let mut path = self.path(workload, start, &changes);
+            let mut origin = self.follow(path.clone(), start, severity, &changes);
+            // The lesser incident of another team pages nobody, so the caller also keeps its own.
+            // A router only passes on the failures of its backends.
+            if deviations.severity() == Some(Severity::Critical) && origin.severity < severity && !is_router(workload) {
+                let is_own = |it: &&&Workload<'a>| it.resource.namespace == workload.resource.namespace;
+                path.truncate(path.iter().take_while(is_own).count());
+                found.push(self.follow(path, start, severity, &changes));
+            }
             origin.victims.extend(self.failing_clients(workload));
             origin.victims.remove(&origin.workload.resource);
-            Some(origin)
-        });
-        let mut found: Vec<_> = found.collect();
+            found.push(origin);
+        }
         // A changed caller comes first, because it also explains the errors of what it calls.
         found.sort_by_key(|origin| origin.change.is_none());
         let mut origins: Vec<Origin<'i, 'a>> = Vec::new();
@@ -343,12 +355,12 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// Returns the workload on the path with the weightiest change, or else the last one.
     fn follow(
         &self,
-        victim: &'i Workload<'a>,
+        mut path: Vec<&'i Workload<'a>>,
         start: Timestamp,
         severity: Severity,
         changes: &RecentChanges<'_, 'a>,
     ) -> Origin<'i, 'a> {
-        let mut path = self.path(victim, start, changes);
+        let victim = path[0];
         // A server may restart. Its client must then connect again.
         if let [.., client, server] = path[..]
             && let Some(error) = self.deviations(&client.resource).and_then(|own| own.error.as_ref())
@@ -421,6 +433,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             is_unresponsive,
             edited_service,
             is_explained: changed.or(edited_position).is_some() || is_unresponsive || own.is_some_and(is_known),
+            guessed_causes: Vec::new(),
         }
     }
 
@@ -474,7 +487,7 @@ impl<'i, 'a> Trace<'i, 'a> {
     }
 
     /// Joins the origins of a namespace that began together, because not all calls are known. One
-    /// that has its own explanation stays apart.
+    /// that has its own explanation stays apart, and so does one that pages.
     pub(super) fn merge_unexplained(&self, mut origins: Vec<Origin<'i, 'a>>) -> Vec<Origin<'i, 'a>> {
         let strength = |origin: &Origin<'_, '_>| {
             self.deviations(&origin.workload.resource)
@@ -482,12 +495,16 @@ impl<'i, 'a> Trace<'i, 'a> {
         };
         origins.sort_by(|a, b| (b.is_explained.cmp(&a.is_explained)).then(strength(b).total_cmp(&strength(a))));
         let mut merged: Vec<Origin<'i, 'a>> = Vec::new();
-        for origin in origins {
+        for mut origin in origins {
             let same = merged.iter_mut().find(|known| {
                 known.workload.resource.namespace == origin.workload.resource.namespace
                     && known.start.duration_since(origin.start).abs() <= SAME_START
             });
             match same.filter(|_| !origin.is_explained) {
+                Some(known) if origin.severity == Severity::Critical => {
+                    origin.guessed_causes.push(known.workload.resource.clone());
+                    merged.push(origin);
+                }
                 Some(known) => {
                     // Only a known call shows that the other start is part of this problem.
                     known.absorb(Origin {

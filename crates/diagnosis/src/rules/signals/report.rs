@@ -125,6 +125,7 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     };
     symptom.severity = origin.severity;
     symptom.affected.extend(origin.victims.iter().cloned());
+    symptom.guessed_causes.extend(origin.guessed_causes.iter().cloned());
     add_signals(trace, origin, &mut symptom);
     let is_traced = origin.is_explained || !origin.victims.is_empty();
     let mut since = origin.start;

@@ -17,6 +17,9 @@ pub(super) struct Interval {
     pub arrivals: u32,
     pub requests: u32,
     pub failed: u32,
+    /// The failed requests whose client has stopped waiting.
+    #[serde(default)]
+    pub aborted: u32,
     /// Requests with a status 4xx, and those of them with 404.
     pub rejected: u32,
     pub not_found: u32,
@@ -29,6 +32,7 @@ impl Interval {
     pub(super) fn count(&mut self, request: Request) {
         self.requests += u32::from(request.status.is_some());
         self.failed += u32::from(request.has_failed());
+        self.aborted += u32::from(request.is_aborted());
         self.rejected += u32::from(request.is_rejected());
         self.not_found += u32::from(request.status == Some(404));
     }
@@ -42,6 +46,7 @@ impl Interval {
         self.arrivals = self.arrivals.saturating_add(other.arrivals);
         self.requests = self.requests.saturating_add(other.requests);
         self.failed = self.failed.saturating_add(other.failed);
+        self.aborted = self.aborted.saturating_add(other.aborted);
         self.rejected = self.rejected.saturating_add(other.rejected);
         self.not_found = self.not_found.saturating_add(other.not_found);
         self.timed = self.timed.saturating_add(other.timed);
@@ -53,12 +58,19 @@ impl Interval {
         if self.requests == 0 || calls.failed > self.failed {
             let unlogged = calls.failed.saturating_sub(self.failed);
             self.requests = calls.requests.max(self.requests.saturating_add(unlogged));
+            let errors = self.server_errors().max(calls.server_errors());
             self.failed += unlogged;
+            self.aborted = self.failed.saturating_sub(errors);
         }
+    }
+
+    fn server_errors(&self) -> u32 {
+        self.failed.saturating_sub(self.aborted)
     }
 
     pub(super) fn unanswered(self) -> Self {
         Self {
+            aborted: 0,
             requests: self.arrivals,
             failed: self.arrivals,
             ..self

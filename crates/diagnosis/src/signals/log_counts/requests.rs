@@ -116,7 +116,8 @@ impl LogCounts {
         let own = busiest.intervals.iter();
         let own = own.map(|(start, it)| (*start, if *start < stall { *it } else { it.unanswered() }));
         // A proxy measures longer durations than its server, so a mix of both would seem to rise.
-        if !matches!(signal, Signal::Requests | Signal::SuccessRatio) || !self.proxies.contains_key(workload) {
+        let is_count = matches!(signal, Signal::Requests | Signal::SuccessRatio | Signal::AbortedRatio);
+        if !is_count || !self.proxies.contains_key(workload) {
             return own.filter_map(point).collect();
         }
         let mut all: BTreeMap<_, _> = own.collect();

@@ -10,7 +10,7 @@ use super::*;
 const BUG: &str = "KeyError: 'price'";
 const FAILED_CALL: &str = "ERROR GET http://orders.shop:80/items returned 500";
 /// The default formats of ingress-nginx, Traefik, HAProxy and Envoy.
-const FORMATS: [&str; 4] = [
+pub(super) const FORMATS: [&str; 4] = [
     r#"192.0.2.1 - - [01/Jan/2026:12:00:00 +0000] "GET / HTTP/1.1" STATUS 12 "-" "curl" 90 0.010 [shop-NAME-80] [] ADDRESS:80 12 0.010 STATUS c3f5"#,
     r#"192.0.2.1 - - [01/Jan/2026:12:00:00 +0000] "GET / HTTP/1.1" STATUS 12 "-" "-" 7 "shop@kubernetes" "http://ADDRESS:80" 10ms"#,
     r#"192.0.2.1:3331 [01/Jan/2026:12:00:00.655] in shop_NAME_80/srv001 0/0/1/9/10 STATUS 12 - - ---- 1/1/1/1/0 0/0 "GET / HTTP/1.1""#,
@@ -23,7 +23,7 @@ fn address(name: &str) -> String {
 }
 
 /// Moves `web` to a namespace. With `is_released`, `orders` was deployed just before the fault.
-fn shop_with(namespace: &'static str, is_released: bool) -> Shop {
+pub(super) fn shop_with(namespace: &'static str, is_released: bool) -> Shop {
     let mut shop = Shop::new(|app| match app.name {
         "web" => (app.namespace, app.calls) = (namespace, ""),
         "orders" if is_released => app.rollout = FAULT + 5,
@@ -45,7 +45,7 @@ fn edit_pods(shop: &mut Shop, edit: impl Fn(&mut Value)) {
 }
 
 /// Reads the log of `web`, wherever it runs.
-fn with_caller(mut shop: Shop, namespace: &str, lines: impl Fn(i64) -> String) -> Shop {
+pub(super) fn with_caller(mut shop: Shop, namespace: &str, lines: impl Fn(i64) -> String) -> Shop {
     let timed = |second| Vec::from_iter(lines(second).lines().map(|line| format!("{} {line}\n", ago(second))));
     let log: String = (1..=300).rev().flat_map(timed).collect();
     let (web, container) = (

@@ -222,17 +222,22 @@ impl Requests {
         let [duration, count] = ["sum", "count"].map(|part| sum(&format!("{}_{part}", self.histogram), "", ""));
         // There is no series of successful requests if all have failed.
         let mut success = format!("({successful} or 0 * {all}) / {all}");
-        if let Some(matchers) = &self.abandoned {
+        let aborted = self.abandoned.as_ref().map(|matchers| {
             let abandoned = sum(&self.counter(), matchers, "");
-            success = format!("{success} - ({abandoned} / {all} >= {MIN_ABANDONED_SHARE} or 0 * {all})");
+            format!("{abandoned} / {all} >= {MIN_ABANDONED_SHARE}")
+        });
+        if let Some(aborted) = &aborted {
+            success = format!("{success} - ({aborted} or 0 * {all})");
         }
-        vec![
+        let mut queries = vec![
             (Signal::Requests, all),
             (Signal::SuccessRatio, success),
             (Signal::LatencyMean, format!("{duration} / {count} / {per_second}")),
             (Signal::LatencyP50, quantile(0.5)),
             (Signal::LatencyP90, quantile(0.9)),
-        ]
+        ];
+        queries.extend(aborted.map(|query| (Signal::AbortedRatio, query)));
+        queries
     }
 }
 

@@ -221,6 +221,8 @@ async fn assert_signals(service: &Service, start: Timestamp) {
         (deployment("grpc"), Signal::MemoryBytes, 100.0),
         (deployment("grpc"), Signal::MemoryLimitRatio, 0.5),
         (deployment("no-buckets"), Signal::LatencyMean, 3.0),
+        (deployment("most-give-up"), Signal::AbortedRatio, 0.75),
+        (deployment("all-give-up"), Signal::AbortedRatio, 1.0),
         (
             ResourceRef::new("PersistentVolumeClaim", "shop", "data"),
             Signal::VolumeUsedRatio,
