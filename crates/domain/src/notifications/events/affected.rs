@@ -3,9 +3,9 @@
 use crate::{
     incidents::record::{
         impact::{Impact, Spread},
-        team_outages::{Team, TeamOutage},
         responses,
         status::is_open,
+        team_outages::{Team, TeamOutage},
     },
     notifications::{
         record::alert::AlertKey,

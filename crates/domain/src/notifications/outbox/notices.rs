@@ -10,6 +10,7 @@ use crate::{
         record::{
             correction,
             impact::{self, HEALTHY_TIME, Impact},
+            responses,
         },
     },
     notifications::{
