@@ -18,8 +18,8 @@ at 4m:
 end: 7m
 expect:
   incidents:
-    - {object: wiki/pages, evidence: the index is being rebuilt, stage: Resolved}
-    - {object: wiki/pages, evidence: thumbnail format has no encoder, began: 3m55s..4m30s, resolved: never}
+    - {object: wiki/pages, evidence: "ERROR cannot render the page: the index is being rebuilt", stage: Resolved}
+    - {object: wiki/pages, evidence: ERROR thumbnail format has no encoder, began: 3m55s..4m30s, resolved: never}
   pages:
     - {object: wiki/pages, acknowledged: 2m30s}
     - {object: wiki/pages, at: 4m30s..6m, text: thumbnail format has no encoder, acknowledged: never}

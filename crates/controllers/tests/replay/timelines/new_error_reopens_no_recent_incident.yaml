@@ -14,6 +14,6 @@ end: 7m30s
 expect:
   incidents:
     - {object: wiki/pages, at: 1m..2m30s, stage: Resolved}
-    - {object: wiki/pages, evidence: thumbnail format has no encoder, resolved: never}
+    - {object: wiki/pages, evidence: ERROR thumbnail format has no encoder, resolved: never}
   pages: [{object: wiki/pages, at: 1m..2m30s}, {object: wiki/pages, at: 6m..7m30s}]
   proposals: []

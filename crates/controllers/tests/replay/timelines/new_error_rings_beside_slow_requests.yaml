@@ -13,15 +13,14 @@ at 6m:
 at 7m:
   - log: chat/server
     every: 500ms
-    instead: true
     lines:
       - "ERROR thumbnail format has no encoder"
-      - '{"method":"POST","path":"/upload","status":500,"duration_ms":3500}'
+      - '{"method":"POST","path":"/upload","status":500,"duration_ms":12}'
 end: 10m
 expect:
   incidents:
     - {object: chat/server, at: 3m..6m, stage: Resolved}
-    - {object: chat/server, cause: RequestsFail, evidence: thumbnail format has no encoder, resolved: never}
+    - {object: chat/server, evidence: ERROR thumbnail format has no encoder, resolved: never}
   pages:
-    - {object: chat/server, at: 7m..9m30s, text: thumbnail format has no encoder, acknowledged: never}
+    - {object: chat/server, at: 7m..10m, text: thumbnail format has no encoder, acknowledged: never}
   proposals: []

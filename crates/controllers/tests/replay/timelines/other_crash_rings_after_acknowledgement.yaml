@@ -14,8 +14,8 @@ at 90s, 3m:
 end: 4m
 expect:
   incidents:
-    - {object: shop/cart, evidence: there is no plan, stage: Resolved}
-    - {object: shop/cart, evidence: the font table is truncated, began: 1m..1m30s, resolved: never}
+    - {object: shop/cart, evidence: "panic: there is no plan", stage: Resolved}
+    - {object: shop/cart, evidence: FATAL the font table is truncated, began: 1m..1m30s, resolved: never}
   pages:
     - {object: shop/cart, acknowledged: 20s, resolved: 1m30s..2m30s}
     - {object: shop/cart, at: 1m30s..2m30s, text: the font table is truncated, acknowledged: never}

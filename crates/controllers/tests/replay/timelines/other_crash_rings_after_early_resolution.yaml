@@ -11,8 +11,8 @@ at 1m:
 end: 3m
 expect:
   incidents:
-    - {object: shop/cart, evidence: there is no plan, stage: Resolved}
-    - {object: shop/cart, evidence: the font table is truncated, resolved: never}
+    - {object: shop/cart, evidence: "panic: there is no plan", stage: Resolved}
+    - {object: shop/cart, evidence: FATAL the font table is truncated, resolved: never}
   pages:
     - {object: shop/cart, resolved: 20s}
     - {object: shop/cart, at: 1m30s..2m30s}
