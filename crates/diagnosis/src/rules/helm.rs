@@ -166,7 +166,7 @@ impl Release<'_> {
             command
         };
         match (latest.status, self.last_good) {
-            ("uninstalling", _) => Fix::new("Uninstall the release again.").command(helm(Verb::HelmUninstall)),
+            ("uninstalling", _) => Fix::new("Check that the release is no longer needed. Then uninstall it again, which can lose the data of its claims.").command(helm(Verb::HelmUninstall)),
             ("failed", Some(good)) => Fix::new(phrase!(
                 "Correct the error that `helm history` shows, or roll back to revision {good}."
             ))

@@ -111,7 +111,7 @@ fn any_stuck_object_names_its_finalizer() {
         (
             "v1 PersistentVolumeClaim",
             "kubernetes.io/pvc-protection",
-            "pods that still use",
+            "pods that use the claim",
         ),
         ("v1 ConfigMap", "example.com/keep", "kubectl edit -n old configmap/one"),
         (

@@ -2,13 +2,12 @@
 
 use crate::{
     assert_says,
-    fixtures::{self, crashing, event, running, waiting},
+    fixtures::{self, NEW, crashing, event, newly_created, running, waiting},
     logs, patch_of,
 };
 use opsdeck_diagnosis::{Remedy, is_misspelling};
 use serde_json::json;
 
-const NEW: &str = "creationTimestamp: '2026-01-01T11:50:00Z'";
 const REFUSED: &str = "dial tcp 10.0.0.5:8080: connect: connection refused";
 const NO_LABELS: &str = "node(s) didn't match Pod's node affinity/selector";
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
@@ -43,10 +42,8 @@ fn service(port: u16) -> String {
     )
 }
 
-/// The pod has failed since the creation of its Deployment, so no setting has ever worked.
 fn checkout(containers: &str, statuses: &str) -> String {
-    let metadata = format!("namespace: shop, {NEW}}}");
-    fixtures::checkout(containers, statuses).replacen("namespace: shop}", &metadata, 1)
+    newly_created(&fixtures::checkout(containers, statuses))
 }
 
 fn unready(container: &str, error: &str) -> String {

@@ -2,6 +2,8 @@
 
 use serde_json::json;
 
+pub(crate) const NEW: &str = "creationTimestamp: '2026-01-01T11:50:00Z'";
+
 /// Builds the Deployment and its pod. `containers` and `statuses` are items of YAML lists.
 pub(crate) fn checkout(containers: &str, statuses: &str) -> String {
     let ready = !statuses.contains("ready: false");
@@ -30,6 +32,11 @@ status:
 ",
         i32::from(ready)
     )
+}
+
+/// Dates the first object like the failure of the pod, so that none of its settings has ever worked.
+pub(crate) fn newly_created(yaml: &str) -> String {
+    yaml.replacen("namespace: shop}", &format!("namespace: shop, {NEW}}}"), 1)
 }
 
 /// Builds an event of the container `app`. `time` is the time of day.

@@ -138,7 +138,7 @@ fn advice_with_one_value_is_proposed() {
     let container = "{name: app, securityContext: {runAsUser: 70}, env: [{name: DB_HOST, value: localhost}], \
                      volumeMounts: [{name: data, mountPath: /data, readOnly: true}]}";
     let spec = "spec: {automountServiceAccountToken: false, containers";
-    let yaml = crash(container).replace("spec: {containers", spec) + SERVICE;
+    let yaml = crate::fixtures::newly_created(&crash(container)).replace("spec: {containers", spec) + SERVICE;
     for (line, field, value) in [
         (
             "panic: invalid port tcp://10.96.0.7:5432",

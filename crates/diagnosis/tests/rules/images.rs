@@ -181,7 +181,7 @@ fn pull_errors_have_their_own_fix() {
         (
             "http: server gave HTTP response to HTTPS client",
             Cause::RegistryUnreachable,
-            "allow HTTP",
+            "Allow HTTP",
         ),
         (
             "dial tcp: lookup registry.example: no such host",

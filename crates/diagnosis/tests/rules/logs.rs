@@ -599,7 +599,10 @@ fn read_only_fix_fits_volume() {
             format!("{{name: app, volumeMounts: [{{name: data, mountPath: /data, readOnly: {is_read_only}}}]}}");
         let spec = format!("spec: {{volumes: [{{name: data, {source}}}], containers:");
         let yaml = checkout(&container, &crashing("exitCode: 1")).replace("spec: {containers:", &spec);
-        let findings = findings(&yaml, &["open /data/queue: read-only file system"]);
+        let findings = findings(
+            &crate::fixtures::newly_created(&yaml),
+            &["open /data/queue: read-only file system"],
+        );
         let finding = findings
             .iter()
             .find(|finding| finding.cause == Cause::VolumePermissionDenied);

@@ -2,7 +2,7 @@
 
 use crate::{
     assert_cause, assert_healthy, assert_says,
-    fixtures::event,
+    fixtures::{event, newly_created},
     scheduling::{NO_CPU, nodes, pending},
 };
 use opsdeck_diagnosis::Cause;
@@ -86,12 +86,7 @@ fn empty_pool_keeps_its_selector() {
         let selector = format!("nodeSelector: {{{label}: big}}");
         let spec = format!("spec: {{replicas: 1, template: {{spec: {{containers: [{{name: app}}], {selector}}}}}}}");
         let yaml = pending(&selector, NO_LABEL).replace("spec: {replicas: 1}", &spec) + &nodes();
-        let new = "namespace: shop, creationTimestamp: '2026-01-01T11:50:00Z'}";
-        assert_cause(
-            &yaml.replacen("namespace: shop}", new, 1),
-            "checkout",
-            Cause::NodeSelectorMismatch,
-        )
+        assert_cause(&newly_created(&yaml), "checkout", Cause::NodeSelectorMismatch)
     };
     let of_pool = finding_with("karpenter.sh/nodepool");
     assert_eq!(of_pool.remedies, []);

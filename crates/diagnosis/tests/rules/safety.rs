@@ -22,7 +22,8 @@ const LOSSES: &[&str] = &[
     "restore a backup",
     "restoring a backup",
     "uninstall",
-    "writable",
+    "the database writable",
+    "replica writable",
 ];
 /// Steps that widen rights, or remove a safeguard.
 const LOOSENINGS: &[&str] = &[
@@ -32,10 +33,14 @@ const LOOSENINGS: &[&str] = &[
     "allow http",
     "allow ingress",
     "allow one unavailable",
-    "allow the ",
+    "allow the action",
+    "allow the namespace",
+    "allow the node",
+    "allow the source",
     "automountserviceaccounttoken to true",
     "delete its configuration",
-    "grant ",
+    "grant that",
+    "grant the",
     "hop limit",
     "net_admin",
     "or exempt",

@@ -1,6 +1,6 @@
 use crate::{
     assert_cause, assert_healthy,
-    fixtures::{checkout, crashing},
+    fixtures::{NEW, checkout, crashing},
     patch_of, undated,
 };
 use opsdeck_diagnosis::{Cause, Finding, Severity};
@@ -403,10 +403,20 @@ fn selector_fix_selects_the_pods() {
         ("{app: cart, env: production}", json!({"env": null})),
     ] {
         let yaml = cart(PORT, &format!("selector: {selector}, ports: [{{port: 8080}}]"));
-        let finding = assert_cause(&yaml, "cart", Cause::ServiceSelectorMismatch);
+        let new = yaml.replace("namespace: shop}", &format!("namespace: shop, {NEW}}}"));
+        let finding = assert_cause(&new, "cart", Cause::ServiceSelectorMismatch);
         assert_eq!(patch_of(&finding)["selector"], patch);
         assert_eq!(finding.evidence[0].text, "app=cart");
     }
+}
+
+#[test]
+fn old_selector_keeps_its_labels() {
+    let yaml = cart(PORT, "selector: {app: cart, role: primary}, ports: [{port: 8080}]");
+    let old = yaml.replace("shop}", "shop, creationTimestamp: '2025-11-20T12:00:00Z'}");
+    let finding = assert_cause(&old, "cart", Cause::ServiceSelectorMismatch);
+    assert_eq!(finding.remedies, []);
+    assert!(finding.fix.unwrap().is_read_only());
 }
 
 #[test]

@@ -84,7 +84,10 @@ pub(super) fn withheld_token(pod: &PodContext<'_, '_>) -> Option<Advice> {
     let fact = phrase!("{} turns off the token for its pods.", ResourceRef::of(account));
     Some((
         fact,
-        edit_workload(pod, "Set automountServiceAccountToken to true in the pod template."),
+        edit_workload(
+            pod,
+            "Set automountServiceAccountToken to true in the pod template only if the program is meant to use that token.",
+        ),
     ))
 }
 

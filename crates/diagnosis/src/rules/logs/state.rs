@@ -23,8 +23,8 @@ pub(super) fn stop_rival(pod: &PodContext<'_, '_>) -> Option<Phrase> {
 pub(super) fn run_newer_image(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Phrase> {
     let image = newer_image(pod, container)?;
     Some(phrase!(
-        "The data or the schema is newer than this image. Run {image} again, as an earlier revision did, or restore \
-         a backup from before that version."
+        "The data or the schema is newer than this image. Run {image} again, as an earlier revision did. Restoring \
+         a backup from before that version loses the later writes."
     ))
 }
 
