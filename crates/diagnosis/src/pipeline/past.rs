@@ -55,12 +55,11 @@ impl Past {
     pub fn after(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Self {
         let index = Index::new(cluster, now);
         let served = served(&index);
-        let serves = |workload: &ResourceRef, name: &str| {
-            let present = served.get(workload).filter(|it| it.until == now);
-            let hash = present.and_then(|it| it.revision.as_ref());
-            hash.is_some_and(|hash| name.ends_with(hash))
+        let serves_since = |workload: &ResourceRef, name: &str| {
+            let present = served.get(workload).filter(|it| it.until == now)?;
+            name.ends_with(present.revision.as_ref()?).then_some(present.since)
         };
-        let faults = faults(&cluster.past.faults, diagnosis, serves, now);
+        let faults = faults(&cluster.past.faults, diagnosis, serves_since, now);
 
         let findings = diagnosis.findings.iter();
         let reported = findings.clone().filter(|it| it.is_relevant() && it.expected.is_none());
@@ -163,11 +162,11 @@ fn serving(workload: &Workload<'_>, earlier: Option<&Served>, now: Timestamp) ->
     })
 }
 
-/// `serves` tells whether a revision of a workload has ready pods.
+/// `serves_since` returns the time since which a revision of a workload has ready pods.
 fn faults(
     earlier: &Faults,
     diagnosis: &Diagnosis,
-    serves: impl Fn(&ResourceRef, &str) -> bool,
+    serves_since: impl Fn(&ResourceRef, &str) -> Option<Timestamp>,
     now: Timestamp,
 ) -> Faults {
     let mut next = earlier.clone();
@@ -193,8 +192,10 @@ fn faults(
             .iter()
             .any(|it| it.resource == *workload && it.is_relevant());
         revisions.retain(|name, blamed| {
-            let works = !has_problem && serves(workload, name);
-            now.duration_since(*blamed) < if works { HEALTHY_TIME } else { REVISION_RETENTION }
+            // A revision that is deployed again serves for a moment before its problem shows.
+            let has_served = |since: Timestamp| now.duration_since(since.max(*blamed)) >= HEALTHY_TIME;
+            let works = !has_problem && serves_since(workload, name).is_some_and(has_served);
+            !works && now.duration_since(*blamed) < REVISION_RETENTION
         });
         !revisions.is_empty()
     });

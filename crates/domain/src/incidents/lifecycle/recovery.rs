@@ -105,13 +105,16 @@ pub fn restore<'a>(incidents: impl Iterator<Item = (&'a Issue, &'a AIInsight)>, 
     recoveries
 }
 
-/// Returns the object, the cause and the start of each incident whose outage lasts.
+/// Returns the object, the cause and the latest start of each incident whose outage lasts.
 pub fn lasting<'a>(
     issues: impl Iterator<Item = &'a Issue>,
 ) -> Vec<(opsdeck_diagnosis::ResourceRef, Cause, Option<Timestamp>)> {
     let problem = |issue: &Issue| {
         let cause = Cause::ALL.iter().find(|it| Some(it.name()) == origin::cause(issue))?;
-        Some((origin::problem(issue), *cause, issue.status.as_ref()?.detected_at))
+        // The first start would make the deploy that has brought the problem back seem a repair.
+        let relapsed_at = annotations::served_periods(issue).last().map(|(_, until)| *until);
+        let since = relapsed_at.or(issue.status.as_ref()?.detected_at);
+        Some((origin::problem(issue), *cause, since))
     };
     let open = issues.filter(|issue| is_open(issue) && recovered_at(issue).is_none());
     open.filter_map(problem).collect()
