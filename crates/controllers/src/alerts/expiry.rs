@@ -57,14 +57,13 @@ mod tests {
         alerts::{Alerts, Intake, Stored},
         testing::Harness,
     };
-    use jiff::SignedDuration;
+    use jiff::{SignedDuration, Timestamp};
     use opsdeck_api::access::Scope;
     use opsdeck_domain::incidents::{
         alerts::{Inventory, payload, stored::is_firing},
         record::status::is_open,
     };
     use opsdeck_resources::Issue;
-    use opsdeck_testkit::fixtures::noon;
     use serde_json::json;
     use std::time::Duration;
     use tokio::{
@@ -75,11 +74,13 @@ mod tests {
     const THREE_DAYS: SignedDuration = SignedDuration::from_hours(72);
 
     async fn with_firing_alert() -> Harness {
-        let mut harness = Harness::at(noon());
+        // The intake reads the clock of the system.
+        let now = Timestamp::now();
+        let mut harness = Harness::at(now);
         harness.start(Alerts::default());
         let labels = json!({"alertname": "Down", "namespace": "shop", "deployment": "web", "severity": "critical"});
-        let body = json!({"alerts": [{"status": "firing", "labels": labels, "startsAt": noon()}]}).to_string();
-        let payload = payload::parse(body.as_bytes(), &Inventory::default(), noon()).unwrap();
+        let body = json!({"alerts": [{"status": "firing", "labels": labels, "startsAt": now}]}).to_string();
+        let payload = payload::parse(body.as_bytes(), &Inventory::default(), now).unwrap();
         let intake = Intake::new(harness.catalog.clone(), harness.source.clone(), watch::channel(None).1);
         let (deadline, mut stored) = (Instant::now() + Duration::from_secs(10), Stored::default());
         let result = intake.store(payload.alerts, &Scope::Cluster, deadline, &mut stored);

@@ -6,12 +6,12 @@ at 5s:
   - pagers: refusing
 at 10s:
   - {crash: shop/web, lines: ["panic: assignment to entry in nil map"]}
-at 40s:
+at 30s:
   - pagers: up
-end: 2m
+end: 1m15s
 expect:
   incidents: [{object: shop/web}]
-  pages: [{object: shop/web, at: 40s..1m}]
+  pages: [{object: shop/web, at: 30s..45s}]
   proposals: []
   messages:
     - {event: opened}
