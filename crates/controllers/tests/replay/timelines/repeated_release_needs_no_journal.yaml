@@ -20,11 +20,14 @@ at 8m:
   - {rollout: catalog/pricing, image: "registry.example.com/pricing:2.0"}
 at 8m50s:
   - {restart: opsdeck, journal: false}
-end: 10m
+end: 9m40s
 expect:
   incidents:
     - object: catalog/pricing
-      suspects: "container app: image registry.example.com/pricing:2.1 → registry.example.com/pricing:2.0"
+      # The incident has reopened, and keeps the change of its first outage.
+      suspects: >-
+        container app: image registry.example.com/pricing:2.1 → registry.example.com/pricing:2.0;
+        container app: image registry.example.com/pricing:1.0 → registry.example.com/pricing:2.0
   proposals:
     - {object: catalog/pricing, state: Fixed, text: toRevision=1}
     - {object: catalog/pricing, state: WaitingForApproval, text: toRevision=4}

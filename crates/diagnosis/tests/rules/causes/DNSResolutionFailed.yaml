@@ -1,5 +1,5 @@
 kind: Deployment
-metadata: {name: cart, namespace: shop}
+metadata: {name: cart, namespace: shop, creationTimestamp: '2026-01-01T11:50:00Z'}
 spec:
   replicas: 1
   selector: {matchLabels: {app: cart}}

@@ -1,5 +1,5 @@
 kind: Ingress
-metadata: {name: web, namespace: shop}
+metadata: {name: web, namespace: shop, creationTimestamp: '2026-01-01T11:50:00Z'}
 spec:
   ingressClassName: ngnix
   rules: [{http: {paths: [{backend: {service: {name: web, port: {number: 80}}}, path: /, pathType: Prefix}]}}]

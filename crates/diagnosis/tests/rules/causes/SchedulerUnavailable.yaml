@@ -1,5 +1,5 @@
 kind: Deployment
-metadata: {name: checkout, namespace: shop}
+metadata: {name: checkout, namespace: shop, creationTimestamp: '2026-01-01T11:50:00Z'}
 spec: {replicas: 1}
 status: {replicas: 1}
 ---
