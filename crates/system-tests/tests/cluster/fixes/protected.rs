@@ -60,7 +60,9 @@ async fn only_named_team_namespace_gets_fixes() {
     assert_only_suggests(&lab.case("shop-prod").await, "teams.NAME.fixes").await;
     for namespace in ["shop", "kube-flannel", "bank"] {
         let case = lab.case(namespace).await;
-        let incident = case.break_web().await;
-        case.proposal(&incident, 1).await;
+        case.apply("Deployment", deployment(WEB, false)).await;
+        case.report("slow", "Deployment", WEB).await;
+        let fix = case.propose(MIRA, "slow", "RestartDeployment", json!({}));
+        case.wait_for_state(&fix, "WaitingForApproval").await;
     }
 }
