@@ -1,6 +1,6 @@
 //! The commands that work against a server process.
 
-use axum::{Json, Router};
+use axum::Router;
 use http::{StatusCode, Uri};
 use opsdeck_testkit::{client, process::ServerProcess};
 use serde_json::{Value, json};
@@ -126,7 +126,7 @@ impl Site {
     }
 }
 
-/// Returns the URL of a proxy that refuses the paths with an ending, and reads the others as `mira`.
+/// Returns the URL of a proxy that refuses the paths with an ending, and reads others as `mira`.
 async fn refusing_proxy(site: &Site, ending: &'static str, status: StatusCode, reason: &'static str) -> String {
     let (listener, server) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), site.server.address);
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -136,10 +136,10 @@ async fn refusing_proxy(site: &Site, ending: &'static str, status: StatusCode, r
                 "apiVersion": "v1", "kind": "Error", "error": "", "code": status.as_u16(), "reason": reason,
                 "message": "the server is busy", "requestId": "1",
             });
-            return (status, Json(error));
+            return (status, error.to_string());
         }
         let send = move || client::send(server, "GET", &uri.to_string(), &[("x-api-key", "mira")], "");
-        (StatusCode::OK, Json(spawn_blocking(send).await.unwrap().unwrap().body))
+        (StatusCode::OK, spawn_blocking(send).await.unwrap().unwrap().text)
     };
     tokio::spawn(axum::serve(listener, Router::new().fallback(forward)).into_future());
     url

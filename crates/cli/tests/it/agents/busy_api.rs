@@ -4,6 +4,10 @@ use crate::{
     objects::issue,
     test_app::{TestApp, VIEWER},
 };
+use axum::{
+    Router,
+    body::{Body, to_bytes},
+};
 use bytes::Bytes;
 use http::{Request, Response, StatusCode};
 use opsdeck_api::ResourceRef;
@@ -12,15 +16,16 @@ use opsdeck_mcp::{
     run::{self, Surroundings},
 };
 use serde_json::json;
+use tower::ServiceExt as _;
 
 const INCIDENT: [&str; 2] = ["shop", "oom"];
 
 /// Refuses the paths with an ending.
-struct BusyApi(TestApp, &'static str);
+struct BusyApi(Router, &'static str);
 
 impl BusyApi {
     async fn new(ending: &'static str) -> Self {
-        Self(TestApp::with_objects(vec![issue("oom", "shop")]).await, ending)
+        Self(TestApp::with_objects(vec![issue("oom", "shop")]).await.router, ending)
     }
 }
 
@@ -32,12 +37,17 @@ impl Backend for BusyApi {
                     "apiVersion": "v1", "kind": "Error", "error": "", "code": 429, "reason": "rate_limited",
                     "message": "the server is busy", "requestId": "1",
                 });
-                (StatusCode::TOO_MANY_REQUESTS, error.to_string())
+                (StatusCode::TOO_MANY_REQUESTS, Bytes::from(error.to_string()))
             } else {
-                let response = self.0.get(&request.uri().to_string()).key(VIEWER).send().await;
-                (response.status, response.text)
+                let mut request = request.map(Body::from);
+                request.headers_mut().insert("x-api-key", VIEWER.parse().unwrap());
+                let response = self.0.clone().oneshot(request).await.unwrap();
+                (
+                    response.status(),
+                    to_bytes(response.into_body(), usize::MAX).await.unwrap(),
+                )
             };
-            Ok(Response::builder().status(status).body(body.into()).unwrap())
+            Ok(Response::builder().status(status).body(body).unwrap())
         })
     }
 
