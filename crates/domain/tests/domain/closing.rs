@@ -25,7 +25,7 @@ struct Outage {
     reopenings: Vec<String>,
 }
 
-fn missing_image() -> Finding {
+pub(crate) fn missing_image() -> Finding {
     let owner = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "a", "controller": true});
     let waiting = json!({"waiting": {"reason": "ErrImagePull", "message": "manifest unknown"}});
     let since = noon() - SignedDuration::from_mins(5);

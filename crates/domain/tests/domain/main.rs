@@ -8,6 +8,7 @@ mod clues;
 mod directory;
 mod fixes;
 mod following;
+mod later_faults;
 mod lost_state;
 mod modules;
 mod notifications;

@@ -1,12 +1,12 @@
 //! Tells whether a finding is the fault of an incident, or another one.
 
-use super::insight_address;
+use super::{insight_address, recovery::MIN_SERVED_TIME};
 use crate::{
     formats::duration::later,
     incidents::{
         evidence::{errors, observation::StoredIncidents, report},
         record::{
-            annotations::{gone_at, same_fault_as},
+            annotations::{gone_at, recovered_at, same_fault_as},
             changes, origin,
             responses::failed_at,
             status,
@@ -42,7 +42,10 @@ struct Marks {
 
 /// Compares a finding with an incident whose outage has ended.
 pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> Fault {
-    if deciding_error(finding).is_some_and(|error| is_new_error(issue, finding, error, stored)) {
+    if let Some(error) = deciding_error(finding)
+        && !is_brief_recovery(issue, error)
+        && is_new_error(issue, finding, error, stored)
+    {
         return Fault::Other;
     }
     let insight = (stored.insight_at)(&insight_address(issue));
@@ -67,6 +70,14 @@ pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents
     } else {
         Fault::Unknown
     }
+}
+
+/// A hotfix ends the failing pods, and its own pods fail a moment later. The incident has then not
+/// recovered, so the rules for a lasting outage decide about the error.
+fn is_brief_recovery(issue: &Issue, error: &FirstError) -> bool {
+    let times = recovered_at(issue).zip(error.time);
+    status::is_open(issue)
+        && times.is_some_and(|(recovered, logged)| logged.duration_since(recovered) < MIN_SERVED_TIME)
 }
 
 /// Returns the workload's own error on which a finding rests. The evidence of a shared cause is that

@@ -160,16 +160,13 @@ impl<'a> Candidates<'a> {
         let open = (self.absent.range((resource.clone(), String::new())..))
             .take_while(|((other, _), _)| *other == resource)
             .find(|(_, issue)| is_open(issue));
-        match open.map(|(problem, _)| problem.clone()) {
-            Some(problem) => self.absent.remove(&problem),
-            None if self
-                .of_alerts
-                .get(&resource)
-                .is_some_and(|it| is_later_fault(finding, it)) =>
-            {
-                None
-            }
-            None => self.of_alerts.remove(&resource).or_else(|| self.foreign.take(finding)),
+        if let Some(problem) = open.map(|(problem, _)| problem.clone()) {
+            return self.absent.remove(&problem);
+        }
+        match self.of_alerts.get(&resource) {
+            Some(issue) if is_later_fault(finding, issue) => None,
+            Some(_) => self.of_alerts.remove(&resource),
+            None => self.foreign.take(finding),
         }
     }
 }

@@ -26,7 +26,7 @@ use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, Infrastructure, REVIS
 use opsdeck_resources::{AIInsight, Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
 
 /// A pod in a crash loop can be ready for moments. A shorter recovery is part of the outage.
-const MIN_SERVED_TIME: SignedDuration = SignedDuration::from_mins(1);
+pub(super) const MIN_SERVED_TIME: SignedDuration = SignedDuration::from_mins(1);
 const MAX_SERVED_PERIODS: usize = 20;
 
 #[derive(Debug, Eq, PartialEq)]
