@@ -48,6 +48,7 @@ use crate::{
         Cause, Decision, Expectation, FoldReason, Infrastructure, Reason, ResourceRef, Severity, Symptom,
         WithholdReason,
     },
+    rules::dns,
 };
 
 /// A problem that no other one explains, with the effects that it has absorbed.
@@ -157,10 +158,15 @@ pub(crate) fn find(
     for root in &mut roots {
         workers::name_stalled(index, root);
     }
+    // A client with a critical problem leaves the affected objects, and still needs to see the DNS.
+    let is_used = |it: &&Root| {
+        dns::is_server(index, &it.resource) && it.affected.iter().any(|client| index.cluster.is_selected(client))
+    };
+    let used: Vec<_> = roots.iter().filter(is_used).map(|it| it.resource.clone()).collect();
     tidy_affected(&mut roots);
     roots.sort_by_cached_key(order);
 
-    let is_selected = |resource: &ResourceRef| index.cluster.is_selected(resource);
+    let is_selected = |resource: &ResourceRef| index.cluster.is_selected(resource) || used.contains(resource);
     let outside = roots.extract_if(.., |root| {
         !is_selected(&root.resource) && !root.affected.iter().any(is_selected)
     });

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::{
     graph::errors::may_be_of_callee,
     model::{
-        Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, Sight, WithholdReason,
+        Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, Severity, Sight, WithholdReason,
         time::{MARGIN, RECOVERY_TIME, SCHEDULING_TIME},
     },
     report::{Diagnosis, Finding},
@@ -89,6 +89,7 @@ impl Recoveries {
         // Comes first, because a cause that is found again loses its repair.
         withhold(diagnosis, |finding| self.awaits_clients(finding, now));
         self.update(diagnosis, now);
+        self.release_outages(diagnosis);
         self.add_unlisted(diagnosis, now);
         self.add_former_nodes(diagnosis);
         let withheld = withhold(diagnosis, |finding| self.explains(finding, now));
@@ -118,6 +119,17 @@ impl Recoveries {
             };
             self.causes_mut(workload)
                 .insert(without_group(&finding.resource), repair);
+        }
+    }
+
+    /// A workload leaves the incident of a lasting problem when its requests become critical.
+    /// Nothing was repaired, so its page must not wait for a recovery.
+    fn release_outages(&mut self, diagnosis: &Diagnosis) {
+        let failing = || diagnosis.findings.iter().filter(|it| it.is_relevant() && !is_over(it));
+        for outage in failing().filter(|it| it.cause.is_measured() && it.severity == Severity::Critical) {
+            if let Some(causes) = self.0.get_mut(&without_group(&outage.resource)) {
+                causes.retain(|cause, _| failing().all(|it| it.resource.key() != cause.key()));
+            }
         }
     }
 

@@ -6,7 +6,7 @@
 use opsdeck_api::{Phrase, phrase};
 
 use super::{Root, failure::Failure, outage::Outage, workers};
-use crate::{facts::Index, model::Severity};
+use crate::facts::Index;
 
 pub(super) fn mention(index: &Index<'_>, roots: &mut [Root]) {
     if roots.len() < 2 {
@@ -34,7 +34,7 @@ fn guess<'r>(index: &Index<'_>, problem: &Root, roots: &'r [Root], outages: &[Ou
         .iter()
         .filter(|it| it.resource != problem.resource && it.is_relevant());
     let neighbor = others.find(|other| {
-        (other.severity >= Severity::High && problem.guessed_causes.contains(&other.resource))
+        problem.guessed_causes.contains(&other.resource)
             || (workers.contains(&other.resource) && workers::explains(index, other, problem))
     });
     neighbor.or_else(|| {

@@ -280,15 +280,18 @@ status: {{replicas: {replicas}, readyReplicas: {replicas}}}
 }
 
 #[test]
-fn stopped_database_explains_crash() {
+fn stopped_database_may_explain_crash() {
     let crash = checkout("{name: app}", &crashing("exitCode: 1"));
     let log = ["Communications link failure"];
     let stopped = findings(&(crash.clone() + &server("db", 3306, 0)), &log);
+    // The error names no server, so the client keeps its own finding.
+    let found = Vec::from_iter(stopped.iter().map(|it| (it.cause, it.resource.name.as_str())));
     assert_eq!(
-        (stopped[0].cause, stopped[0].resource.name.as_str()),
-        (Cause::ScaledToZero, "db")
+        found,
+        [(Cause::DatabaseUnreachable, "checkout"), (Cause::ScaledToZero, "db")]
     );
     assert_eq!(stopped[0].severity, Severity::Critical);
+    assert!(stopped[0].detail.contains("db is failing too, and may be related"));
     let running = findings(&(crash + &server("db", 3306, 1)), &log);
     assert_eq!(running[0].cause, Cause::DatabaseUnreachable);
 }

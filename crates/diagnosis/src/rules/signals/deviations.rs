@@ -174,9 +174,12 @@ impl<'a> Deviations<'a> {
         // A request that ends in an exception often gets no line in the access log.
         let have_ended = new_error.is_some_and(|error| have_ended(&requests, error.start));
         let failures = failing.filter(is_failure).or(by_totals);
+        // Where many requests always fail, only the rule of an outage finds the rise.
+        let large = failures.or(failing.filter(|it| it.now >= outage::MIN_SHARE));
+        let is_outage = large.is_some() && outage::is_critical(index, resource, (&failed, &episodes), &requests);
         let mut deviations = Self {
-            failures,
-            is_outage: failures.is_some() && outage::is_critical(index, resource, (&failed, &episodes), &requests),
+            failures: if is_outage { large } else { failures },
+            is_outage,
             rejections: rejections
                 .filter(|it| !is_opsdeck && is_rejection(it) && !successes_continue(it, &requests, &rejected)),
             latency: delay,

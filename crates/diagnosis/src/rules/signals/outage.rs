@@ -11,7 +11,7 @@ use crate::{
     signals::{Episodes, INTERVAL, Point, Series, Trials},
 };
 
-const MIN_SHARE: f64 = 0.25;
+pub(super) const MIN_SHARE: f64 = 0.25;
 const MIN_DURATION: SignedDuration = SignedDuration::from_mins(2);
 /// With fewer failed requests, the period is extended until it has so many.
 const MIN_FAILED: f64 = 20.0;

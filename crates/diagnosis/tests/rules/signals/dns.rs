@@ -1,6 +1,6 @@
 //! Failed lookups of ready pods.
 
-use opsdeck_diagnosis::{Cause, ContainerRef, LogRules, ResourceRef};
+use opsdeck_diagnosis::{Cause, ContainerRef, LogRules, ResourceRef, Severity};
 
 use super::{DAY, FAILED, FAULT, OK, Shop, ago};
 
@@ -13,8 +13,12 @@ fn edit_of_cluster_dns_is_blamed() {
         &format!("ERROR lookup: Name or service not known\n{FAILED}"),
     );
     shop.0.use_dns_as_context();
-    let finding = shop.only("kube-dns", Cause::DNSResolutionFailed);
-    assert_eq!(finding.changes[0].resource.kind, "ConfigMap");
+    // One team's log cannot make the DNS critical, so the client keeps its own page.
+    let findings = shop.findings();
+    let found = Vec::from_iter(findings.iter().map(|it| (it.resource.name.as_str(), it.severity)));
+    assert_eq!(found, [("orders", Severity::Critical), ("kube-dns", Severity::High)]);
+    assert_eq!(findings[1].cause, Cause::DNSResolutionFailed);
+    assert_eq!(findings[1].changes[0].resource.kind, "ConfigMap");
 }
 
 #[test]

@@ -160,13 +160,24 @@ fn beside_crashing_worker(image: &str, error: &str) -> Shop {
 
 #[test]
 fn crashing_worker_explains_waiting_service() {
+    let named = beside_crashing_worker("postgres:17", "ERROR job 17 of checkout is still pending");
+    assert_eq!(
+        named.only("checkout", Cause::ApplicationCrash).affected,
+        [workload("web")]
+    );
+    let mentions_worker = |image, error| {
+        let findings = beside_crashing_worker(image, error).findings();
+        assert_eq!(findings.len(), 2, "{error}");
+        findings
+            .iter()
+            .any(|it| it.detail.contains("checkout is failing too, and may be related"))
+    };
     for (image, error) in [
         ("redis:7", "ERROR render timed out after 5s"),
         ("nats:2", "ERROR nats: no responders available for request"),
         ("postgres:17", "ERROR job 17 is still pending"),
     ] {
-        let finding = beside_crashing_worker(image, error).only("checkout", Cause::ApplicationCrash);
-        assert_eq!(finding.affected, [workload("web")], "{error}");
+        assert!(mentions_worker(image, error), "{error}");
     }
     for (image, error) in [
         ("redis:7", "TypeError: price is undefined"),
