@@ -6,7 +6,7 @@ start:
   - {metric: "shop/cart, bank/ledger", success_ratio: 1}
 at 2m:
   - log: shop/cart, bank/ledger
-    lines: ["ERROR dial tcp db.example.net:5432: i/o timeout"]
+    lines: ["ERROR dial tcp db.example.net/10.40.0.7:5432: i/o timeout"]
     every: 2s
   - {metric: "shop/cart, bank/ledger", success_ratio: 0}
 at 3m20s:

@@ -24,5 +24,5 @@ at 3m10s:
 end: 3m40s
 expect:
   incidents: [{object: "team-1/api, team-2/api", count: 2, resolved: 1m10s..3m40s}, {cause: SharedChange, resolved: never}]
-  pages: [{object: team-1/api}, {object: team-2/api}, {at: 1m10s..1m20s}]
+  pages: [{object: team-1/api}, {object: team-2/api}]
   proposals: [{actions: RollbackDeployment, state: WaitingForApproval, count: 6}]

@@ -1,4 +1,4 @@
-# The server is ready, and now demands a password. One client has the address in a Secret.
+# The server is ready, and now demands a password. No error or setting of `news/feed` names it.
 start:
   - node: node-1
   - {deployment: cache/valkey, image: "valkey:8.1", env: {ALLOW_EMPTY_PASSWORD: "yes"}}
@@ -12,6 +12,6 @@ at 1m:
   - {crash: news/feed, lines: ["redis.exceptions.AuthenticationError: Authentication required."]}
 end: 2m20s
 expect:
-  incidents: [{object: cache/valkey, text: it refuses clients that have not changed}]
-  pages: [{object: cache/valkey}]
+  incidents: [{object: cache/valkey, text: it refuses clients that have not changed}, {object: news/feed}]
+  pages: [{object: cache/valkey}, {object: news/feed, at: 1m..1m15s}]
   proposals: []

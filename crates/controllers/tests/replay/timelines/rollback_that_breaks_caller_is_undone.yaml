@@ -40,4 +40,4 @@ expect:
     - {object: shop/orders, resolved: never}
   proposals:
     - {object: shop/orders, state: Failed}
-  pages: []
+  pages: [{object: shop/orders, at: 4m..4m45s}, {object: shop/orders, text: Fix failed}]

@@ -9,19 +9,19 @@ at 10s:
   - {crash: shop/documents, reason: OOMKilled, exit: 137}
 at 30s:
   - acknowledge: shop
-at 1m:
+at 1m30s:
   - crash: shop/cart
     lines: ['psycopg2.OperationalError: connection to server at "x.rds.amazonaws.com", port 5432 failed: Connection refused']
-at 1m30s:
+at 2m45s:
   - {crash: shop/labels, lines: ["PG::ConnectionBad: could not connect to server: Connection refused"]}
-at 2m:
+at 3m:
   - {crash: shop/prices, lines: ['psycopg2.errors.UndefinedColumn: column "discount" does not exist']}
-end: 2m30s
+end: 3m15s
 expect:
   incidents: [{object: shop/documents}, {object: "shop/cart, shop/labels, shop/prices", count: 3}]
   pages:
     - {object: shop/documents}
-    - {object: shop/cart, at: 1m..1m15s}
-    - {object: shop/labels, at: 1m30s..1m45s}
-    - {object: shop/prices, at: 2m..2m15s}
+    - {object: shop/cart, at: 1m30s..1m45s}
+    - {object: shop/labels, at: 2m45s..3m}
+    - {object: shop/prices, at: 3m..3m15s}
   proposals: []

@@ -12,9 +12,9 @@ start:
         channels: [{name: bank, type: opsgenie, config: {base_url: $RECEIVER/bank, api_key: secret-of-bank}}]
         rules: [{name: critical, channels: [bank], severities: [critical]}]
 at 2m:
-  - {metric: shop/orders, success_ratio: 0.8}
+  - {metric: shop/orders, requests_per_second: 20, success_ratio: 0.8}
   - {metric: bank/web, success_ratio: 0.67}
-end: 6m
+end: 7m
 expect:
   incidents: [{object: shop/orders, severity: high}, {object: bank/web, severity: critical}]
   pages:

@@ -12,6 +12,6 @@ at 50s:
   - {crash: "post/sorter, zoo/tickets", lines: ["FATAL cannot refresh the session: 503 Service Unavailable"]}
 end: 2m10s
 expect:
-  incidents: [{object: auth/tokens}, {object: zoo/tickets, at: 50s..2m5s}]
-  pages: [{object: auth/tokens}, {object: zoo/tickets}]
+  incidents: [{object: auth/tokens}, {object: post/sorter, text: may be related}, {object: zoo/tickets, at: 50s..2m5s}]
+  pages: [{object: auth/tokens}, {text: "2 more incidents", at: 50s..2m5s}]
   proposals: []

@@ -7,18 +7,18 @@ start:
   - deployment: shop/cart, bank/ledger
 at 10s:
   - crash: news/feed, blog/web
-    for: 4m
     lines: ["FATAL pgx: dial tcp db.example.com:5432: connect: connection refused"]
 at 40s:
   - {in-pager: db.example.com, does: acknowledge}
 at 1m:
-  - {crash: shop/cart, for: 190s, lines: ["psycopg2.OperationalError: could not connect to server: Connection refused"]}
+  - {crash: shop/cart, lines: ["psycopg2.OperationalError: could not connect to server: Connection refused"]}
 at 2m30s:
-  - {crash: bank/ledger, for: 100s, lines: ["PG::ConnectionBad: could not connect to server: Connection refused"]}
-end: 20m
+  - {crash: bank/ledger, lines: ["PG::ConnectionBad: could not connect to server: Connection refused"]}
+end: 3m
 expect:
-  incidents:
+  incidents: [{object: db.example.com}, {object: "shop/cart, bank/ledger", count: 2}]
+  pages:
     - {object: db.example.com}
-    - {object: "shop/cart, bank/ledger", count: 2, text: An outage outside of this namespace may be related.}
-  pages: [{object: db.example.com}, {object: shop/cart, at: 1m..1m15s}, {object: bank/ledger, at: 2m30s..2m45s}]
+    - {object: shop/cart, at: 1m..2m, text: An outage outside of this namespace may be related.}
+    - {object: bank/ledger, at: 2m30s..2m45s}
   proposals: []

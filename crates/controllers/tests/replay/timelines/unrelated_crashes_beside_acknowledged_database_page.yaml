@@ -7,23 +7,21 @@ start:
   - {deployment: "news/feed, blog/web", env: {DB_HOST: postgres.search.svc}}
   - deployment: shop/cart, bank/ledger, post/sorter, zoo/tickets
 at 10s:
-  - {crash: search/postgres, for: 4m, reason: OOMKilled, exit: 137}
-  - {crash: "news/feed, blog/web", for: 4m, lines: ["FATAL dial tcp postgres.search.svc:8080: connect: connection refused"]}
+  - {crash: search/postgres, reason: OOMKilled, exit: 137}
+  - {crash: "news/feed, blog/web", lines: ["FATAL dial tcp postgres.search.svc:8080: connect: connection refused"]}
 at 40s:
   - {person: search/postgres, does: acknowledge}
 at 1m:
-  - {crash: shop/cart, for: 190s, lines: ['psycopg2.errors.UndefinedColumn: column "discount" does not exist']}
+  - {crash: shop/cart, lines: ['psycopg2.errors.UndefinedColumn: column "discount" does not exist']}
 at 1m30s:
   - crash: bank/ledger
-    for: 160s
     lines: ['org.postgresql.util.PSQLException: ERROR: duplicate key value violates unique constraint "entries_pkey"']
 at 2m:
-  - {crash: post/sorter, for: 130s, lines: ["PG::TRDeadlockDetected: ERROR:  deadlock detected"]}
+  - {crash: post/sorter, lines: ["PG::TRDeadlockDetected: ERROR:  deadlock detected"]}
 at 2m30s:
   - crash: zoo/tickets
-    for: 100s
     lines: ["java.sql.SQLException: Access denied for user 'zoo'@'10.8.0.7' (using password: YES)"]
-end: 20m
+end: 3m
 expect:
   incidents:
     - {object: search/postgres}

@@ -4,7 +4,7 @@ start:
   - {deployment: shop/orders, replicas: 2}
   - {metric: shop/orders, requests_per_second: 20, success_ratio: 1}
 at 2m:
-  - {metric: shop/orders, success_ratio: 0.67}
+  - {metric: shop/orders, requests_per_second: 20, success_ratio: 0.67}
 at 5m:
   - {metric: shop/orders, success_ratio: 0.82}
 at 6m:

@@ -1,4 +1,4 @@
-# The twin of zone_with_only_broker_takes_its_clients.
+# The twin of zone_takes_no_client_by_its_protocol.
 start:
   - {node: "a-{1..2}", zone: east}
   - {node: "b-{1..2}", zone: west}

@@ -10,6 +10,6 @@ at 2m:
   - {metric: news/feed, success_ratio: 0}
 end: 4m
 expect:
-  incidents: [{object: data/postgres}]
-  pages: [{object: data/postgres}]
+  incidents: [{object: data/postgres}, {object: news/feed, text: may be related}]
+  pages: [{object: data/postgres}, {object: news/feed}]
   proposals: []

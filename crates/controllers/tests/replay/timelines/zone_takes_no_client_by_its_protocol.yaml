@@ -11,6 +11,6 @@ at 1m10s:
   - {crash: mail/sender, lines: ["pika.exceptions.AMQPConnectionError: Connection refused"]}
 end: 2m40s
 expect:
-  incidents: [{object: west, cause: NodeGroupUnavailable}]
-  pages: [{object: west}]
+  incidents: [{object: west, cause: NodeGroupUnavailable}, {object: mail/sender, text: may be related}]
+  pages: [{object: west}, {object: mail/sender}]
   proposals: []

@@ -21,7 +21,10 @@ end: 2m
 expect:
   incidents:
     - {object: invoices/pdf-maker}
+    - {object: invoices/frontdesk, text: "pdf-maker is failing too, and may be related"}
   pages:
     - {object: invoices/pdf-maker, at: 30s..2m30s}
+    - {object: invoices/frontdesk}
   proposals:
     - {object: invoices/pdf-maker, actions: RollbackDeployment}
+    - {object: invoices/pdf-maker, actions: RevertField}

@@ -1,4 +1,4 @@
-# The address of the broker is in Secrets. One team has a broker of its own, and keeps its incident.
+# Two errors name only the protocol of the broker. One of their teams has a broker of its own.
 start:
   - node: node-1
   - {deployment: "bus/broker, zoo/broker", image: "rabbitmq:4.0"}
@@ -13,6 +13,6 @@ at 50s:
   - {crash: zoo/tickets, lines: ["FATAL Bunny::PreconditionFailed: inequivalent arg durable"]}
 end: 2m10s
 expect:
-  incidents: [{object: bus/broker}, {object: zoo/tickets}]
-  pages: [{object: bus/broker}, {object: zoo/tickets, at: 50s..2m5s}]
+  incidents: [{object: bus/broker}, {object: post/sorter, text: may be related}, {object: zoo/tickets}]
+  pages: [{object: bus/broker}, {object: "post/sorter, zoo/tickets", count: 2, at: 50s..2m5s}]
   proposals: []
