@@ -452,7 +452,7 @@ async fn recovery_withdraws_proposal(case: &Case<'_>) {
     let incident = case.break_web().await;
     let fix = case.proposal(&incident, 1).await;
     // The image has been pushed.
-    let container = json!({"name": "app", "image": "shop:bad", "imageID": "", "ready": true, "restartCount": 0, "state": {"running": {}}});
+    let container = json!({"name": "app", "image": case.image("bad"), "imageID": "", "ready": true, "restartCount": 0, "state": {"running": {}}});
     let status = json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": [container]});
     case.apply("Pod", json!({"metadata": {"name": "web-bad"}, "status": status}))
         .await;

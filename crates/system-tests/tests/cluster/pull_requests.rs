@@ -60,7 +60,7 @@ spec:\r
     spec:\r
       containers:\r
       -   name: app\r
-          image: 'shop:{tag}'   # set by CI\r
+          image: '{name}/shop:{tag}'   # set by CI\r
 "
     )
 }
@@ -120,7 +120,7 @@ async fn merged_fix_is_proven(setup: &Setup) {
     for fact in [
         "image not found",
         "shop:2: not found",
-        "image: 'shop:1'",
+        "image: 'helped/shop:1'",
         "Requested by: sre-tomasz",
     ] {
         assert!(description.contains(fact), "{fact}: {description}");
@@ -158,7 +158,7 @@ async fn useless_fix_fails_without_undo(setup: &Setup) {
         fix["message"].as_str().unwrap().ends_with("revert the pull request."),
         "{fix}"
     );
-    assert_eq!(setup.image("unhelped"), "shop:1");
+    assert_eq!(setup.image("unhelped"), "unhelped/shop:1");
 }
 
 async fn freeze_prevents_pull_request(setup: &Setup) {
@@ -185,7 +185,7 @@ async fn closed_pull_request_ends_fix(setup: &Setup) {
     assert_eq!(closed.status, 201, "{closed:?}");
     let fix = setup.wait_for("closed", "Rejected").await;
     assert_eq!(fix["message"], "The pull request was closed without a merge.");
-    assert_eq!(setup.image("closed"), "shop:2");
+    assert_eq!(setup.image("closed"), "closed/shop:2");
 }
 
 async fn ambiguous_value_offers_patch(setup: &Setup) {
@@ -201,7 +201,7 @@ async fn ambiguous_value_offers_patch(setup: &Setup) {
     let patch = setup.server.get(&route(&fix, "patch"));
     let command = patch.text.lines().next().unwrap().strip_prefix("# kubectl ").unwrap();
     setup.kubectl(&command.replace("deployment-web.patch.yaml", "FILE"), &patch.text);
-    assert_eq!(setup.image("twice"), "shop:1");
+    assert_eq!(setup.image("twice"), "twice/shop:1");
 }
 
 fn route(fix: &Value, operation: &str) -> String {
@@ -255,7 +255,8 @@ impl Setup {
 
     async fn add_replica_set(&self, deployment: &Value, revision: u32, replicas: u32) {
         let mut spec = json!({"selector": deployment["spec"]["selector"], "template": deployment["spec"]["template"]});
-        spec["template"]["spec"]["containers"][0]["image"] = format!("shop:{revision}").into();
+        let namespace = deployment["metadata"]["namespace"].as_str().unwrap();
+        spec["template"]["spec"]["containers"][0]["image"] = format!("{namespace}/shop:{revision}").into();
         spec["replicas"] = replicas.into();
         let mut metadata = owned_by(deployment, revision);
         metadata["annotations"] = json!({"deployment.kubernetes.io/revision": revision.to_string()});
@@ -270,7 +271,7 @@ impl Setup {
 
     async fn add_pod(&self, namespace: &str, revision: u32, is_ready: bool) {
         let owner = self.kubectl(&format!("-n {namespace} get replicaset web-{revision} -o json"), "");
-        let image = format!("shop:{revision}");
+        let image = format!("{namespace}/shop:{revision}");
         let (phase, ready, state) = match is_ready {
             true => ("Running", "True", json!({"running": {}})),
             false => (

@@ -158,7 +158,7 @@ pub(super) async fn local_agent_respects_freeze(case: &Case<'_>) {
 
 /// Returns an agent whose approved fix is applied, and does not help.
 async fn with_useless_fix(case: &Case<'_>) -> StdioServer {
-    let params = json!({"field": "spec.template.spec.containers[name=app].image", "value": "shop:bad-2"});
+    let params = json!({"field": "spec.template.spec.containers[name=app].image", "value": case.image("bad-2")});
     let proposal = Proposal::new(case, json!({"type": "RevertField", "params": params})).await;
     proposal.approve(case).await;
     wait_until("the fix is applied", async || case.web().await.0 == "bad-2").await;

@@ -1,6 +1,6 @@
 //! A cluster with servers that may apply fixes. Each case has a namespace of its own.
 
-use super::workloads::{self, api, apply, deployment, image};
+use super::workloads::{self, api, apply, deployment, tag};
 use crate::{
     rbac::{NAMESPACE, apply_manifests},
     server::{MIRA, TestResponse, TestServer},
@@ -207,8 +207,18 @@ impl Case<'_> {
         .await;
     }
 
+    /// Each case has its own missing images, because workloads that lack the same one share an
+    /// incident.
+    pub(super) fn image(&self, tag: &str) -> String {
+        if tag.starts_with("bad") {
+            format!("{}/shop:{tag}", self.namespace)
+        } else {
+            format!("shop:{tag}")
+        }
+    }
+
     pub(super) async fn set_image(&self, name: &str, tag: &str) -> Value {
-        self.patch_container(name, json!({"name": "app", "image": format!("shop:{tag}")}))
+        self.patch_container(name, json!({"name": "app", "image": self.image(tag)}))
             .await
     }
 
@@ -221,7 +231,7 @@ impl Case<'_> {
     /// Returns the tag of the image and the generation, which counts the writes.
     pub(super) async fn web(&self) -> (String, i64) {
         let web = self.object("Deployment", WEB).await;
-        let tag = image(&web).trim_start_matches("shop:").to_owned();
+        let tag = tag(&web).to_owned();
         (tag, web["metadata"]["generation"].as_i64().unwrap())
     }
 
@@ -235,7 +245,7 @@ impl Case<'_> {
         self.apply("Deployment", deployment(WEB, true)).await;
         self.wait_for("Deployment", WEB, "/status/readyReplicas", json!(1))
             .await;
-        let containers = json!([{"name": "app", "image": "shop:bad", "command": command}]);
+        let containers = json!([{"name": "app", "image": self.image("bad"), "command": command}]);
         let spec = json!({"template": {"spec": {"containers": containers}}});
         self.apply("Deployment", json!({"metadata": {"name": WEB}, "spec": spec}))
             .await;
@@ -296,7 +306,7 @@ impl Case<'_> {
             MIRA,
             incident,
             "RevertField",
-            json!({"field": field, "value": format!("shop:{tag}")}),
+            json!({"field": field, "value": self.image(tag)}),
         );
         self.wait_for_state(&fix, "WaitingForApproval").await
     }

@@ -23,7 +23,6 @@ async fn two_approvals_repair_23_workloads() {
         case.wait_for("Deployment", name, "/status/readyReplicas", json!(1))
             .await;
     }
-    // A missing image joins no incidents. The same edit does.
     let edited = json!({"name": "app", "image": "shop:bad", "env": [{"name": "PLAN", "value": "gold"}]});
     for name in &names {
         case.patch_container(name, edited.clone()).await;

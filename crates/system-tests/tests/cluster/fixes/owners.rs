@@ -25,7 +25,7 @@ async fn break_annotated(case: &Case<'_>, (key, value): (&str, &str)) -> String 
 }
 
 async fn self_heal(case: &Case<'_>) {
-    let patch = json!({"spec": {"template": {"spec": {"containers": [{"name": "app", "image": "shop:bad"}]}}}});
+    let patch = json!({"spec": {"template": {"spec": {"containers": [{"name": "app", "image": case.image("bad")}]}}}});
     let deployments = api(&case.lab.client, "Deployment", Some(&case.namespace));
     let params = PatchParams::apply("argocd-controller");
     deployments.patch(WEB, &params, &Patch::Strategic(patch)).await.unwrap();

@@ -58,7 +58,7 @@ async fn quorum_and_freeze_hold(case: &Case<'_>, slack: &Receiver, provider: &Pr
     let click = message.click("UINES", "Approve");
     let uid = text(&case.object("RemediationPlan", &text(&fix["name"])).await["metadata"]["uid"]);
     for (part, reason) in [
-        ("image: shop:bad", "does not show the fix"),
+        ("shop:bad", "does not show the fix"),
         (&text(&fix["approval"]["planHash"]), "does not show the fix"),
         (&uid, "another cluster"),
     ] {

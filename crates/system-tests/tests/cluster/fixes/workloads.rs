@@ -75,6 +75,10 @@ pub(crate) fn image(deployment: &Value) -> &str {
         .unwrap()
 }
 
+pub(crate) fn tag(deployment: &Value) -> &str {
+    image(deployment).rsplit(':').next().unwrap()
+}
+
 pub(crate) async fn run(client: Client) {
     let selector = ListParams::default().labels(&format!("{SIMULATED}=true"));
     loop {
@@ -91,7 +95,7 @@ pub(crate) async fn run(client: Client) {
 }
 
 async fn roll_out(client: &Client, deployment: &Value) -> kube::Result<()> {
-    let (metadata, tag) = (&deployment["metadata"], image(deployment).trim_start_matches("shop:"));
+    let (metadata, tag) = (&deployment["metadata"], tag(deployment));
     let (name, namespace) = (metadata["name"].as_str().unwrap(), metadata["namespace"].as_str());
     let (set_name, works) = (format!("{name}-{tag}"), !tag.starts_with("bad"));
     let own = ListParams::default().labels(&format!("app={name}"));

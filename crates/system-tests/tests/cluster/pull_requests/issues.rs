@@ -112,7 +112,8 @@ async fn issue_is_opened_once(setup: &Setup, incident: &str) -> Value {
 
     let draft = draft();
     let text = draft["text"].as_str().unwrap();
-    assert!(text.contains("Good: shop:1\nBad:  shop:2"), "{text}");
+    let images = format!("Good: {NAMESPACE}/shop:1\nBad:  {NAMESPACE}/shop:2");
+    assert!(text.contains(&images), "{text}");
     let body = json!({"title": draft["title"], "text": text}).to_string();
     let post = || setup.server.post(TOMASZ, &target, &body);
     let (first, second) = thread::scope(|scope| {
