@@ -42,7 +42,7 @@ enum Start {
     WithData,
     Empty,
     MissingSince(Instant),
-    /// This process has written the first data.
+    /// A process without a copy has written the first data.
     Filled,
 }
 
@@ -121,8 +121,8 @@ impl Memory {
         self.start = Start::Filled;
     }
 
-    /// Returns the content once, if this process has given the Secret its first data or keeps
-    /// missing it. Until then, an older replica can write its copy back.
+    /// Returns the content once, if the Secret has got its first data during this process, or stays
+    /// missing. Until then, an older replica can write its copy back.
     pub(super) fn take_unused(&mut self, now: Instant) -> Option<Content> {
         match self.start {
             Start::Filled => self.content.take(),
@@ -132,7 +132,11 @@ impl Memory {
     }
 
     fn replace_copy(&mut self, found: &Secret, sent: Instant, now: Instant) {
-        if !matches!(self.start, Start::Filled) {
+        // The response to the first write can get lost, and another new replica can be faster.
+        let is_first_data = Fill::stored_in(found).is_some_and(|fill| fill.copy_version == 0);
+        if self.has_seen_no_data() && is_first_data {
+            self.start = Start::Filled;
+        } else if !matches!(self.start, Start::Filled) {
             self.start = Start::WithData;
         }
         let was_emptied = self.emptied_at.take().is_some_and(|at| at <= sent);

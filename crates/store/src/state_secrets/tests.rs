@@ -51,12 +51,16 @@ fn start_without_data_is_reported_once() {
         memory
     };
     let mut own_fill = started(Some(&empty));
-    own_fill.note_first_write();
     own_fill.observe(Some(&filled(control(21, 2, &[]), None)), now, now, true);
     assert_eq!(
         [(); 2].map(|()| own_fill.take_unused(now)),
         [Some(Content::Fixes), None]
     );
+
+    let mut created = started(None);
+    created.note_first_write();
+    created.observe(Some(&control(21, 2, &[])), now, now, true);
+    assert_eq!(created.take_unused(now), Some(Content::Fixes));
 
     let mut missing = started(None);
     let times = [now, now + ALARM_DELAY];

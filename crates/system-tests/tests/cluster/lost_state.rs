@@ -64,12 +64,13 @@ impl Installation {
         let mut command = self.command(&["serve", "--allowed-networks=127.0.0.1"]);
         let server = ServerProcess::start(command.args(["--api-keys-secret=opsdeck-keys", "--create-admin-key"])).await;
         server.wait_until_ready().await;
-        let mut data = self.secrets.get(SECRETS[0]).await.unwrap().data.unwrap();
-        let key = String::from_utf8(data.remove("admin-key").unwrap().0).unwrap();
+        let data = async || self.secrets.get(SECRETS[0]).await.unwrap().data;
+        wait_until("there is an admin key", async || data().await.is_some()).await;
+        let key = String::from_utf8(data().await.unwrap().remove("admin-key").unwrap().0).unwrap();
         let labels = json!({"alertname": "Down", "namespace": "shop", "deployment": workload, "severity": "critical"});
         let body = json!({"alerts": [{"labels": labels, "startsAt": "2026-09-23T12:00:00Z"}]}).to_string();
-        let sent = client::send(server.address, "POST", "/api/v1/alerts", &[("x-api-key", &key)], &body);
-        assert_eq!(sent.unwrap().status, 200);
+        let send = || client::send(server.address, "POST", "/api/v1/alerts", &[("x-api-key", &key)], &body);
+        wait_until("the alert is accepted", async || send().unwrap().status == 200).await;
         wait_until(workload, async || !self.causes(workload).is_empty()).await;
         server
     }

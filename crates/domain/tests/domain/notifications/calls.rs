@@ -79,10 +79,10 @@ fn refused_escalation_of_acknowledged_incident_is_retried() {
         message: "400".into(),
         reference: None,
     });
-    assert_eq!(case.at(6).send(), []);
-    assert_eq!(case.next_at, Some(minutes(20)));
+    assert_eq!(case.send(), []);
+    assert_eq!(case.next_at, Some(minutes(5) + SignedDuration::from_secs(15)));
     case.routes[0].settings = "right".into();
-    assert_eq!(case.at(7).send(), [Escalated]);
+    assert_eq!(case.send(), [Escalated]);
 }
 
 #[test]
