@@ -34,7 +34,7 @@ pub async fn decide_with_ignored(
     let mut decision = decide(Vec::new()).await?;
     let first_address = |removal: &Removal| removal.changes.first().map(|change| change.address.clone());
     let mut known = BTreeSet::from_iter(decision.due.iter().map(first_address));
-    // Ignored objects go first, so that the catalog's backlog cannot delay the end of their warning.
+    // Ignored objects go first, so that a backlog in the catalog does not prolong their warning.
     let mut due = Vec::new();
     for batch in batches(mem::take(&mut decision.unread), &claims) {
         // The further removal tells the run that it must continue soon.

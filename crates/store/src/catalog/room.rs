@@ -18,8 +18,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const LARGE_OWN_BYTES: usize = 384 << 10;
 /// The objects get half of the memory. The rest is for the cluster's state and for requests.
 const MEMORY_DIVISOR: usize = 2;
-/// Ignored objects are read again if they leave this part of the room free. In a full room, the next
-/// write would displace them again.
+/// Ignored objects are read again if they leave this part of the room free. In a full room, the
+/// next write would displace them again.
 const SPARE_DIVISOR: usize = 10;
 const PAGING_KINDS: [Kind; 3] = [Kind::EscalationPolicy, Kind::IncidentSLA, Kind::NotificationPolicy];
 
@@ -142,7 +142,7 @@ impl Catalog {
             CommentPart::Event { author } => room.comments.add_event(at, author, &claim),
             CommentPart::OfOpenIncident { bytes } => {
                 let max_bytes = room.max_bytes.unwrap_or(usize::MAX);
-                // No tenant writes in Opsdeck's namespace, so the shares of the authors bound these.
+                // No tenant writes in Opsdeck's namespace, so the authors' shares bound these.
                 if is_own || room.comments.exempt(at, bytes, max_bytes) {
                     claim.bytes = claim.bytes.saturating_sub(bytes).max(1);
                 }
@@ -204,8 +204,8 @@ impl Catalog {
         room.relisted.retain(|at, _| !is_listed(at, kind, namespace));
     }
 
-    /// Returns whether a kind should be listed again, because it has objects that are set aside, and
-    /// deletions have made room for all such objects.
+    /// Returns whether a kind should be listed again, because it has objects that are set aside,
+    /// and deletions have made room for all such objects.
     pub(crate) fn has_regained_room(&self, kind: Kind, namespace: Option<&str>) -> bool {
         let snapshot = self.snapshot();
         let room = lock(&snapshot.tables.hidden.room);

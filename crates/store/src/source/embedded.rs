@@ -297,7 +297,7 @@ impl SyncedStore {
         }
     }
 
-    /// Reloads the catalog if another process has written to the file, or if ignored objects fit again.
+    /// Reloads the catalog after a write of another process, or if ignored objects fit again.
     fn poll(&mut self) {
         if let Err(error) = self.reload_if_changed() {
             tracing::warn!(%error, "reading changes of other processes failed");

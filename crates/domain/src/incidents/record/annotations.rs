@@ -126,6 +126,15 @@ pub fn has_comments(issue: &Issue) -> bool {
     issue.annotation(key::COMMENTS).is_some()
 }
 
+/// Returns a copy of an Issue without its comments, and their length as a string of JSON. None if
+/// it has none.
+pub fn without_comments(issue: &Issue) -> Option<(Issue, usize)> {
+    let length = Value::from(issue.annotation(key::COMMENTS)?).to_string().len();
+    let mut plain = issue.clone();
+    plain.metadata.annotations.as_mut()?.remove(key::COMMENTS);
+    Some((plain, length))
+}
+
 /// Returns the reopening by a person. It stays until a person resolves the incident.
 pub fn reopening(issue: &Issue) -> Option<Reopening> {
     Some(Reopening {

@@ -12,10 +12,9 @@ use opsdeck_domain::{
         audit::{AuditAction, person_of},
         principal::Principal,
     },
-    incidents::record::status::is_open,
+    incidents::record::{annotations::without_comments, status::is_open},
 };
-use opsdeck_resources::{Address, Issue, Object, Typed as _, issue::annotation::COMMENTS};
-use serde_json::json;
+use opsdeck_resources::{Address, Issue, Object, Typed as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -81,11 +80,9 @@ impl CommentPart {
                 Self::Event { author }
             }
             Object::Issue(issue) if is_open(issue) => {
-                let Some(length) = issue.annotation(COMMENTS).map(|text| json!(text).to_string().len()) else {
+                let Some((plain, length)) = without_comments(issue) else {
                     return Self::None;
                 };
-                let mut plain = Issue::clone(issue);
-                plain.metadata.annotations.get_or_insert_default().remove(COMMENTS);
                 let bytes = bytes.saturating_sub(measure(&Object::Issue(Arc::new(plain)), length));
                 Self::OfOpenIncident { bytes }
             }
