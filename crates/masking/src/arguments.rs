@@ -16,7 +16,7 @@ const MAX_FUNCTION_BYTES: usize = 128;
 const CONNECTING: [&str; 4] = ["connect", "connection", "mysqli", "pdo"];
 /// The last words of functions that take a user and a password.
 const SIGNING_IN: [&str; 5] = ["auth", "authenticate", "login", "logon", "signin"];
-/// The argument of a function that starts with one of these only selects a password, or asks for it.
+/// The argument of a function that starts with one of these only selects or asks for a password.
 const ASKING: [&str; 9] = [
     "ask", "fetch", "find", "get", "load", "lookup", "prompt", "read", "reset",
 ];
@@ -109,7 +109,7 @@ fn strings(text: &str, mut position: usize) -> (Vec<Range<usize>>, usize) {
     (strings, position)
 }
 
-/// Splits off the name with which a text ends. In `auth=("ana", "…")`, that is the name of the tuple.
+/// Splits off the name with which a text ends. In `auth=("ana", "…")`, it names a tuple.
 fn split_function(text: &str) -> (&str, &str) {
     let text = text.strip_suffix('=').unwrap_or(text);
     let name = text.bytes().rev().take(MAX_FUNCTION_BYTES);

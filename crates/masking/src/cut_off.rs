@@ -6,8 +6,8 @@
 use regex::Regex;
 use std::{collections::BTreeSet, ops::Range, sync::LazyLock};
 
-/// Follows the start of a credential in a set of values. No text has this noncharacter, so the start
-/// alone masks nothing.
+/// Follows the start of a credential in a set of values. No text has this noncharacter, so the
+/// start alone masks nothing.
 const MARK: char = '\u{ffff}';
 const RANDOM_START_CHARS: usize = 8;
 /// A start such as `postgres` is also a word of other texts.

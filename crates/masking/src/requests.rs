@@ -23,7 +23,7 @@ static HEADER: LazyLock<Regex> = LazyLock::new(|| {
 /// Matches `auth: 'user:` before a password.
 static LOGIN: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r#"(?xi-u)
-        (?P<name> auth | creds | credentials? | user_?(?:info|pass|pwd) ) (?:\\*["']\]?)?
+        (?P<name> auth | creds | credentials? | user_?(?:info|pass|pwd) ) (?:\\*["'])? \]?
         \ * (?: => | [:=] ) \ * (?P<open> \\*["'] )? [\w.@+-]+ :"#;
     Regex::new(pattern).expect("the pattern is tested")
 });

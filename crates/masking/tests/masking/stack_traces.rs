@@ -102,7 +102,11 @@ fn random_argument_of_frame_is_masked() {
 
 #[test]
 fn password_behind_user_is_masked() {
-    for form in ["  auth: 'shop:§',", r#"{"proxyAuth":"ana@example.com:§","port":443}"#] {
+    for form in [
+        "  auth: 'shop:§',",
+        r#"{"proxyAuth":"ana@example.com:§","port":443}"#,
+        "[CURLOPT_USERPWD] => 'shop:§'",
+    ] {
         for value in ["swordfish", "Kq7Zx2:Lm9/Vb4"] {
             assert_masked(form, value);
         }
