@@ -38,14 +38,22 @@ enum Function {
 pub(crate) fn mask(text: &str) -> Option<String> {
     let mut secrets = Vec::new();
     for (parenthesis, _) in text.match_indices('(') {
-        let (strings, end) = strings(text, parenthesis + 1);
+        let (mut strings, end) = strings(text, parenthesis + 1);
         if strings.is_empty() {
             continue;
         }
         let (before, name) = split_function(&text[..parenthesis]);
         let is_frame = before.ends_with("): ") || before.ends_with("]: ") || text[end..].starts_with(") called at ");
+        // Perl passes the class of a method as its first argument.
+        if name.rsplit_once("::").map(|(class, _)| class) == Some(&text[strings[0].clone()]) {
+            strings.remove(0);
+        }
         let (function, count) = (Function::of(name), strings.len());
-        for (position, range) in strings.into_iter().enumerate() {
+        // The default server is no string, and takes the first position.
+        let arguments = &text[parenthesis + 1..];
+        let has_no_server = matches!(function, Function::Connects)
+            && (arguments.starts_with("NULL,") || arguments.starts_with("undef,"));
+        for (position, range) in (usize::from(has_no_server)..).zip(strings) {
             let value = text[range.clone()].trim_end_matches("...");
             let is_secret = function.hides(position, count, value) || (is_frame && is_generated(value));
             if is_secret && !value.is_empty() && !value.starts_with("${") && !value.starts_with("{{") {

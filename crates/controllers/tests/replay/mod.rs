@@ -153,6 +153,7 @@ replays! {
     only_replica_awaiting_joining_node_is_quiet,
     other_crash_rings_after_acknowledgement,
     other_crash_rings_after_early_resolution,
+    other_dependency_rings_after_acknowledgement,
     other_error_is_no_relapse,
     outage_beyond_acknowledged_namespace_rings,
     outage_during_restart_pages,

@@ -124,10 +124,13 @@ impl Player {
         let created = start - AGE;
         self.harness.catalog.set_own_namespace(OWN_NAMESPACE);
         self.store(&server::policy(), created).await?;
-        for step in mem::take(&mut self.timeline.setup) {
-            let applied = self.apply(&step, created).await;
+        let steps = mem::take(&mut self.timeline.setup);
+        for step in &steps {
+            let applied = self.apply(step, created).await;
             applied.map_err(|error| format!("start: {}: {error}", step.label))?;
         }
+        // The server asks Prometheus for the signals that any step names.
+        self.timeline.setup = steps;
         let age = AGE.as_secs();
         for second in (0..WARM_UP_SECONDS).chain(age - WARM_UP_SECONDS..age) {
             lock(&self.cluster).tick(created + SignedDuration::from_secs(second));

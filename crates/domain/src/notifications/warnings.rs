@@ -125,13 +125,12 @@ impl Situation<'_> {
         let namespaces = self.namespaces_of(refusal);
         let selects = |namespace: &str| selects_namespace(route, namespace);
         let is_of_admins = route.namespaces.is_none() && route.owners.is_empty() && selects(self.own_namespace);
-        let is_of_team = namespaces.is_some_and(|all| all.iter().all(|it| selects(it)));
+        // The channel of an owner selects all namespaces, but only some of their workloads.
+        let is_of_team = route.owners.is_empty() && namespaces.is_some_and(|all| all.iter().all(|it| selects(it)));
         match refusal {
             Refusal::Alerts { .. } => is_of_admins || is_of_team,
             Refusal::Pages { channel, .. } if *channel == route.id => false,
-            Refusal::Pages { followers, .. } if followers.contains(&route.id) => {
-                route.namespaces.is_none() || is_of_team
-            }
+            Refusal::Pages { followers, .. } if followers.contains(&route.id) => is_of_admins || is_of_team,
             Refusal::Pages { .. } if namespaces.is_none() => is_of_admins,
             Refusal::Pages { .. } => is_of_team && route.namespaces.is_some(),
         }

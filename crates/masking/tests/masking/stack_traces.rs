@@ -78,6 +78,8 @@ fn password_among_arguments_is_masked() {
         "#0 /app/a.php(3): ftp_login(Resource id #5, 'shop', '§')",
         "#0 /app/a.php(3): password_verify('§', '§')",
         r#"DBI::connect("dbi:Pg:host=db", "shop", "§") called at /app/db.pl line 4"#,
+        r#"DBI::connect("DBI", "dbi:Pg:host=db", "shop", "§") called at /app/db.pl line 4"#,
+        "#0 /app/db.php(7): mysqli_connect(NULL, 'shop', '§', 'orders')",
         r#"    smtp.login("shop", "§")"#,
         "    requests.get(url, auth=('shop', '§'))",
     ] {

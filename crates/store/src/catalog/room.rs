@@ -92,13 +92,17 @@ impl Room {
     }
 
     fn excess(&self) -> Option<Address> {
-        if self.bytes <= self.max_bytes? {
+        let max_bytes = self.max_bytes?;
+        if self.bytes <= max_bytes {
             return None;
         }
         let kinds = (self.shares.values()).max_by_key(|kinds| kinds.values().map(|it| it.0).sum::<usize>())?;
-        let ((is_open, _), object) = kinds.values().max_by_key(|it| it.0)?.1.first()?;
-        // Comments can have filled the room, or made this namespace the largest.
+        let (bytes, objects) = kinds.values().max_by_key(|it| it.0)?;
+        let ((is_open, _), object) = objects.first()?;
+        // Comments can have filled the room, or made this namespace the largest. But a tenant that
+        // takes most of the room by itself must not displace the comments of all others.
         if (*is_open || PAGING_KINDS.contains(&object.kind))
+            && *bytes <= max_bytes - max_bytes / 4
             && let Some(event) = self.comments.oldest_event()
         {
             return Some(event.clone());

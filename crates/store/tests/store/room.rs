@@ -68,6 +68,20 @@ fn own_namespace_is_always_read() {
 }
 
 #[test]
+fn comments_give_way_except_to_a_flood() {
+    for (comments, displaced_kind) in [(50, Kind::AuditEvent), (10, Kind::Issue)] {
+        let catalog = catalog();
+        for second in 0..comments {
+            let address = Address::new(Kind::AuditEvent, &format!("team-{second}"), "comment");
+            let author = "ana".to_owned();
+            catalog.claim_room(&address, claim(1 << 10, second, false), CommentPart::Event { author });
+        }
+        let issues = (comments..101).flat_map(|second| add(&catalog, Kind::Issue, "shop", second, true));
+        assert_eq!(issues.map(|at| at.kind).collect::<Vec<_>>(), [displaced_kind]);
+    }
+}
+
+#[test]
 fn small_workloads_take_room_too() {
     let catalog = catalog();
     add(&catalog, Kind::Deployment, "bank", 0, false);

@@ -22,6 +22,8 @@ use opsdeck_resources::{AIInsight, Issue, Typed as _, issue::CAUSE_LABEL, moment
 pub(super) const ONSET_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// The first errors of a fault can come this long before its failures.
 const MAX_ERROR_LEAD: SignedDuration = SignedDuration::from_mins(1);
+/// A later error of a container that has logged nothing before is news.
+const MAX_UNREAD_TIME: SignedDuration = SignedDuration::from_mins(5);
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Fault {
@@ -101,8 +103,11 @@ pub(super) fn is_new_error(issue: &Issue, finding: &Finding, error: &FirstError,
     let onset_end = later(failed_at(issue), ONSET_TIME);
     let is_of_onset = |at| at <= onset_end && began_at.duration_since(at) <= MAX_ERROR_LEAD;
     // The logs of a crash can be unreadable at first.
-    let was_unread =
-        report.logs().next().is_none() && !error.while_ready && origin::cause(issue) == Some(finding.cause.name());
+    let was_unread = report.logs().next().is_none()
+        && !error.while_ready
+        && origin::cause(issue) == Some(finding.cause.name())
+        && error.time < Some(later(onset_end, MAX_UNREAD_TIME))
+        && finding.changes.iter().all(|change| change.time <= Some(onset_end));
     if report.certainty.is_none() || was_unread || error.time.is_some_and(is_of_onset) {
         return false;
     }

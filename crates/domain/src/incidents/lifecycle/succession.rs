@@ -18,6 +18,7 @@ use crate::{
         evidence::observation::StoredIncidents,
         record::{
             annotations::{self, Edit},
+            correction,
             ending::Ending,
             impact::affects_other_tenants,
             origin,
@@ -115,7 +116,9 @@ fn may_replace(issue: &Issue, finding: &Finding) -> bool {
     // Severities are ordered from critical to low.
     let severity = Severity::from(finding.severity.name());
     // An alert or a person tells of a fault that the diagnosis may not see, so its page must stay.
-    let is_disputed = severity > issue.spec.severity && (is_firing(issue) || origin::is_reopened_by_person(issue));
+    let is_raised = issue.spec.severity < correction::found_severity(issue);
+    let is_held = is_raised || is_firing(issue) || origin::is_reopened_by_person(issue);
+    let is_disputed = is_held && severity > issue.spec.severity;
     // For other teams, the outage is the same whatever the workload logs.
     let is_shared = finding.foreign_objects().next().is_some() || affects_other_tenants(issue);
     let loses_service = severity.min(issue.spec.severity.clone()) <= Severity::High;

@@ -68,6 +68,19 @@ fn team_learns_only_of_its_refusals() {
 }
 
 #[test]
+fn owner_learns_of_no_other_team() {
+    let chat = Route {
+        owners: vec!["payments".into()],
+        ..channel("payments", ChannelType::Slack, None)
+    };
+    let pages = Refusal::Pages {
+        channel: "shop-pager".into(),
+        followers: ["payments".into()].into(),
+    };
+    assert!(news(&[alerts(Some("shop")), pages], &chat, &BTreeSet::new()).is_none());
+}
+
+#[test]
 fn warning_and_end_are_sent_once() {
     let (chat, refusals) = (routes().remove(0), [alerts(None)]);
     let first = news(&refusals, &chat, &BTreeSet::new()).unwrap();
