@@ -243,6 +243,7 @@ replays! {
     unacknowledged_relapse_rings_at_once,
     unfinished_switchover_by_selector_pages,
     unknown_server_lost_during_outage_stays_apart,
+    unnamed_errors_join_no_acknowledged_group,
     victim_of_shared_store_is_not_restarted,
     worker_continuing_after_exception_stays,
     worker_with_dead_thread_restarts,

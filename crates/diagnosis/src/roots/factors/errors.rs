@@ -70,7 +70,7 @@ pub(crate) fn host(context: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Fact
 }
 
 /// Returns the certificate or the issuer that different servers can have in common.
-pub(crate) fn certificate(_: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Factor> {
+pub(crate) fn certificate(context: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Factor> {
     if !failure.errors.iter().any(|it| Topic::of_line(it) == Some(Topic::Tls)) {
         return Vec::new();
     }
@@ -80,7 +80,17 @@ pub(crate) fn certificate(_: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Fac
     {
         return vec![same_error(Strength::Witness).with_server(failure.server.as_ref())];
     }
+    if is_late_guess(context, failure) {
+        return Vec::new();
+    }
     vec![same_error(Strength::Possible)]
+}
+
+/// Returns whether a shared error has been reported without a failure. Somebody can have
+/// acknowledged it, so an error that names nothing must not join it.
+fn is_late_guess(context: &Context<'_, '_>, failure: &Failure<'_>) -> bool {
+    let is_member = |it: &Failure<'_>| it.former.as_ref().is_some_and(ResourceRef::is_shared_error);
+    !is_member(failure) && context.others(failure).any(is_member)
 }
 
 /// Returns the DNS zone of a name that is not found. A lookup without a name can be in any zone.
@@ -89,6 +99,9 @@ pub(crate) fn dns_zones(context: &Context<'_, '_>, failure: &Failure<'_>) -> Vec
         return Vec::new();
     }
     let own = missing_name(failure);
+    if own.is_none() && is_late_guess(context, failure) {
+        return Vec::new();
+    }
     let zones = context.dns_zones.get_or_init(|| suspected_zones(context));
     let possible = zones
         .iter()
