@@ -59,6 +59,8 @@ pub(crate) struct Root {
     pub effects: Vec<Effect>,
     /// The shared change whose root stands for this problem, which only keeps its own remedies.
     pub part_of: Option<ResourceRef>,
+    /// The workload had lost a server, and now crashes with an unrelated error.
+    pub is_next_fault: bool,
     /// The members of a shared change or error, until they become findings of their own.
     parts: Vec<Root>,
     /// The symptom is from an earlier diagnosis. It supports a root, but does not become one.
@@ -86,6 +88,7 @@ impl Root {
             expected,
             effects: Vec::new(),
             part_of: None,
+            is_next_fault: false,
             parts: Vec::new(),
             is_recalled: false,
         }
@@ -157,6 +160,8 @@ pub(crate) fn find(
     roots.extend(parts);
     for root in &mut roots {
         workers::name_stalled(index, root);
+        root.is_next_fault = index.cluster.past.lost_server.contains(&root.resource)
+            && failure::Failure::of(index, root).has_next_fault(index);
     }
     // A client with a critical problem leaves the affected objects, and still needs to see the DNS.
     let is_used = |it: &&Root| {

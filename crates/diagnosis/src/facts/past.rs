@@ -4,7 +4,7 @@ pub(crate) mod faults;
 
 use std::{collections::BTreeMap, ops::Range};
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp};
 
 use self::faults::Faults;
@@ -35,6 +35,8 @@ pub struct Past {
     /// The root that has explained each affected object.
     pub(crate) roots: HashMap<ResourceRef, ResourceRef>,
     pub(crate) clients: ClientSymptoms,
+    /// The failing workloads whose error has been about a lost server since they last worked.
+    pub(crate) lost_server: HashSet<ResourceRef>,
     /// Present in the first minutes of a process that continues the incidents of another one.
     pub(crate) resumption: Option<Resumption>,
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range};
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
@@ -17,6 +17,8 @@ use crate::{
         },
         pod::{ready_since, revision, start_duration},
     },
+    graph::errors::logged_line,
+    logs::servers::tells_of_absence,
     model::{
         Cause, Expectation, Reason, ResourceRef,
         time::{MAX_LOSS_TIME, after},
@@ -79,6 +81,7 @@ impl Past {
             parts: relevant.clone().filter_map(part).collect(),
             roots: roots(diagnosis),
             clients: diagnosis.clients.clone(),
+            lost_server: lost_server(&cluster.past, diagnosis),
             resumption,
             deploys: DeployHistory::after(cluster, now),
             starts: relevant.filter_map(start_of).collect(),
@@ -108,6 +111,13 @@ fn roots(diagnosis: &Diagnosis) -> HashMap<ResourceRef, ResourceRef> {
         roots.extend(root.affected.iter().map(|it| (it.clone(), root.resource.clone())));
     }
     roots
+}
+
+fn lost_server(past: &Past, diagnosis: &Diagnosis) -> HashSet<ResourceRef> {
+    let clients = diagnosis.clients.0.iter().map(|(_, symptom)| symptom);
+    let with_error =
+        clients.filter(|it| past.lost_server.contains(&it.resource) || logged_line(it).is_some_and(tells_of_absence));
+    with_error.map(|it| it.resource.clone()).collect()
 }
 
 /// Returns when each workload has last served.

@@ -249,7 +249,9 @@ impl Recoveries {
         let can_follow = |cause: &ResourceRef| match Infrastructure::of(cause) {
             // A rollback ends the shared change of a workload, while its former pods still fail.
             _ if cause.has_parts() || is_over(finding) => true,
-            _ if finding.is_of_own_release => false,
+            _ if finding.is_of_own_release || finding.is_next_fault => false,
+            // The requests have left a neighbor that still fails, so nothing was repaired.
+            _ if finding.cause.is_measured() && finding.guessed_causes.contains(cause) => false,
             _ if !finding.cause.is_root()
                 || may_be_of_callee(finding.cause)
                 || finding.cause == Cause::AutoscalerAtMaximum =>

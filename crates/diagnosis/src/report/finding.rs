@@ -116,6 +116,9 @@ pub struct Finding {
     /// That revision fails with an error that no server explains.
     #[serde(skip)]
     pub(crate) is_of_own_release: bool,
+    /// The workload had lost a server, and now crashes with an unrelated error.
+    #[serde(skip)]
+    pub(crate) is_next_fault: bool,
     /// The start of the problem, which for a crash loop is before the last crash.
     #[serde(skip)]
     pub(crate) start: Option<Timestamp>,
@@ -134,6 +137,9 @@ pub struct Finding {
     /// Resources whose problems explain this one.
     #[serde(skip)]
     pub(crate) consequence_of: Vec<ResourceRef>,
+    /// Workloads that only a namespace or a time links to this problem.
+    #[serde(skip)]
+    pub(crate) guessed_causes: Vec<ResourceRef>,
     /// The Service, outside host or registry that the error names.
     #[serde(skip)]
     pub blames: Option<ResourceRef>,
@@ -167,6 +173,7 @@ impl Finding {
             expected,
             part_of,
             effects,
+            is_next_fault,
             ..
         } = root;
         if let Some(sentence) = suspects.explanation() {
@@ -233,6 +240,7 @@ impl Finding {
             inconclusive,
             changes: suspects.changes,
             is_of_own_release,
+            is_next_fault,
             routers,
             failed_revision: suspects.failed_revision,
             fix: remedies.fix,
@@ -274,6 +282,7 @@ impl Finding {
             signals: symptom.signals,
             serving_since: symptom.serving_since,
             consequence_of: symptom.consequence_of,
+            guessed_causes: symptom.guessed_causes,
             blames: symptom.blames,
             revision: None,
             expected: None,
@@ -291,6 +300,7 @@ impl Finding {
             changes: Vec::new(),
             failed_revision: None,
             is_of_own_release: false,
+            is_next_fault: false,
             remedies: Vec::new(),
             by_time_alone: Vec::new(),
             holds: Vec::new(),

@@ -230,6 +230,18 @@ impl<'r> Failure<'r> {
             && !self.errors.iter().any(is_about_server)
     }
 
+    /// Returns whether a client that had lost its server now crashes with an unrelated error. That
+    /// is another fault, which the acknowledgement of the server's outage must not hide.
+    pub(super) fn has_next_fault(&self, index: &Index<'_>) -> bool {
+        let is_own_bug = || {
+            self.cause == Cause::ApplicationCrash
+                && self.is_bug()
+                && !self.has_address
+                && !self.errors.iter().any(|it| tells_of_absence(it))
+        };
+        index.cluster.past.lost_server.contains(&self.resource) && (self.is_own_crash() || is_own_bug())
+    }
+
     /// An IP address can be that of any name.
     fn has_other_server(&self, other: &Self) -> bool {
         let servers = self.server.as_ref().zip(other.server.as_ref());

@@ -251,6 +251,9 @@ fn fails_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
         return false;
     }
     let (past, failure) = (&index.cluster.past, Failure::of(index, client));
+    if failure.has_next_fault(index) && !failure.names(&server.resource) {
+        return true;
+    }
     let outage = past.start_of(&server.resource, server.start());
     let is_simultaneous = outage.is_none_or(|it| failure.start.duration_since(it).abs() <= MARGIN);
     let has_belonged = past.roots.get(&client.resource) == Some(&server.resource)

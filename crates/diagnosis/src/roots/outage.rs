@@ -183,6 +183,10 @@ impl<'r> Outage<'r> {
             return Some(FoldReason::NamedInError);
         }
 
+        if failure.has_next_fault(index) {
+            return None;
+        }
+
         // The workloads of one error stay together when its server becomes known.
         let former = |workload| index.cluster.past.roots.get(workload).filter(|it| it.is_shared_error());
         let own = former(&problem.resource);
@@ -206,8 +210,10 @@ impl<'r> Outage<'r> {
         if problem.blames.as_ref().is_some_and(|other| !can_be_ours(other)) {
             return None;
         }
-        // The deciding line of a client changes while it fails and recovers.
-        if failure.former.as_ref() == Some(&self.root.resource) {
+        // The deciding line of a client changes while it fails and recovers. But failing
+        // requests that only a guess has linked leave when they become critical.
+        let is_guessed = problem.cause.is_measured() && problem.guessed_causes.contains(&self.root.resource);
+        if failure.former.as_ref() == Some(&self.root.resource) && !is_guessed {
             let is_part = index.cluster.past.parts.contains_key(&problem.resource);
             return Some(if is_part {
                 FoldReason::SameError

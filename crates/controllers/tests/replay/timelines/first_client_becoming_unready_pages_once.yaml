@@ -1,4 +1,5 @@
-# The finding of the first client is missing for a moment. The last one names only an address.
+# The finding of the first client is missing for a moment. The last one names only an address,
+# which can be that of another database.
 start:
   - node: node-1
   - {deployment: "shop/cart, bank/ledger, zoo/tickets", env: {DB_HOST: main.db.example.net}}
@@ -15,6 +16,9 @@ at 2m30s:
   - {crash: post/sorter, lines: ["panic: dial tcp 192.0.2.40:3306: connect: connection timed out"]}
 end: 3m50s
 expect:
-  incidents: [{object: "shop/cart, bank/ledger", count: 2, stage: Resolved}, {object: main.db.example.net}]
-  pages: [{resolved: never}]
+  incidents:
+    - {object: "shop/cart, bank/ledger", count: 2, stage: Resolved}
+    - {object: main.db.example.net}
+    - {object: post/sorter}
+  pages: [{object: shop/cart, resolved: never}, {object: post/sorter}]
   proposals: []

@@ -29,7 +29,7 @@ expect:
   incidents: [{object: kube-system/coredns, resolved: never}]
   pages:
     - {channel: pager, at: 2m..4m, resolved: 11m..12m}
-    - {channel: bank, at: 2m..4m, resolved: 11m..12m}
+    - {channel: bank, at: 2m..4m, resolved: 9m..10m}
     - {channel: pager, object: kube-system/coredns, at: 11m..12m, resolved: never}
     - {channel: bank, at: 11m..12m, resolved: never}
   proposals: []

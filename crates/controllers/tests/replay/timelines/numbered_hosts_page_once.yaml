@@ -1,4 +1,4 @@
-# Each client names another broker of one cluster, or only its address.
+# Each client names another broker of one cluster. An address alone can be of another cluster.
 start:
   - node: node-1
   - deployment: shop/cart, bank/ledger, zoo/tickets, post/sorter
@@ -15,5 +15,6 @@ expect:
   incidents:
     - {object: shop/cart, stage: Resolved}
     - {object: node1.stream.example.net, text: or its peers, resolved: never}
-  pages: [{object: shop/cart, resolved: never}]
+    - {object: post/sorter}
+  pages: [{object: shop/cart, resolved: never}, {object: post/sorter}]
   proposals: []

@@ -11,4 +11,4 @@ end: 10m
 expect:
   incidents: [{object: shop/checkout}]
   proposals: [{at: 1m..6m, state: Withdrawn, text: watches that repair}]
-  pages: []
+  pages: [{object: shop/checkout, at: 3m40s..4m30s}]
