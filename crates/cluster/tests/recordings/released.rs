@@ -22,6 +22,8 @@ fn assert_whole(stored: &Value, written: &Value, path: &str) {
         (Value::Array(items), Value::Array(others)) if items.len() == others.len() => {
             (items.iter().zip(others)).for_each(|(item, other)| assert_whole(item, other, path));
         }
+        // Earlier releases wrote this constant into each quote. It holds no data.
+        _ if path.ends_with("/quotes/source") => assert_eq!(stored, "status"),
         _ => assert_eq!(stored, written, "{path}"),
     }
 }

@@ -277,6 +277,7 @@ replays! {
     changing_texts_of_crashes_stop_paging,
     chart_with_wrong_probe_keeps_each_rollback,
     clean_log_ends_the_stored_cause,
+    client_losing_another_server_leaves_outage,
     clients_turning_unready_keep_their_host,
     clients_with_own_mistakes_stay_apart,
     clients_without_address_page_by_themselves,
@@ -456,6 +457,9 @@ fn every_timeline_has_a_test() {
 fn file() {
     let path = env::var("OPSDECK_TIMELINE").expect("OPSDECK_TIMELINE must name a file");
     let path = Path::new("../..").join(path);
+    let filter = tracing_subscriber::EnvFilter::from_default_env();
+    let log = tracing_subscriber::fmt().with_env_filter(filter).without_time();
+    let _guard = tracing::subscriber::set_default(log.finish());
     report(&path, Timeline::read(&path).and_then(check));
 }
 
