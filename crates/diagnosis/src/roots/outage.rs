@@ -174,7 +174,8 @@ impl<'r> Outage<'r> {
         // A client whose deciding error names another server can still have older errors about this one.
         let names_other = (problem.blames.as_ref()).is_some_and(|it| !is_ours(it) && !is_address(&it.name));
         let errors = failure.errors.iter().take(if names_other { 1 } else { usize::MAX });
-        let is_mentioned = |server: &ResourceRef| is_host(server) && errors.clone().any(|it| has_word(it, &server.name));
+        let is_mentioned =
+            |server: &ResourceRef| is_host(server) && errors.clone().any(|it| has_word(it, &server.name));
         let is_named = problem.blames.as_ref().is_some_and(is_ours) || self.servers.iter().any(is_mentioned);
         let may_use_route = !self.routes.is_empty() && has_reached_router(failure.errors.iter().map(String::as_str));
         let names_route = || may_use_route && delay <= EFFECT_TIME && self.routes.iter().any(is_mentioned);

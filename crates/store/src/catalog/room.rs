@@ -101,9 +101,10 @@ impl Room {
         let ((is_open, _), object) = objects.first()?;
         // Comments can have filled the room, or made this namespace the largest. But a tenant that
         // takes most of the room by itself must not displace the comments of all others.
+        let can_give_way =
+            |event: &&Address| *bytes <= max_bytes - max_bytes / 4 || event.namespace == object.namespace;
         if (*is_open || PAGING_KINDS.contains(&object.kind))
-            && *bytes <= max_bytes - max_bytes / 4
-            && let Some(event) = self.comments.oldest_event()
+            && let Some(event) = self.comments.oldest_events().find(can_give_way)
         {
             return Some(event.clone());
         }

@@ -109,8 +109,8 @@ impl Comments {
         fits
     }
 
-    pub(super) fn oldest_event(&self) -> Option<&Address> {
-        Some(&self.loaded_events.first()?.1)
+    pub(super) fn oldest_events(&self) -> impl Iterator<Item = &Address> {
+        self.loaded_events.iter().map(|(_, at)| at)
     }
 
     /// Notes that an object has left the memory.
