@@ -38,12 +38,12 @@ docs_of() {
   case $1 in
     rust) echo "$DOCS" ;;
     slow_rust | shops) echo docs/how-to/verify.md ;;
-    cluster) echo docs/how-to/{chatcli,code-fixes,install,operations,silences,teams,upgrade}.md ;;
+    cluster) echo docs/how-to/{chatcli,code-fixes,install,notifications,operations,silences,teams,upgrade}.md ;;
     chart_readme) echo deploy/chart/README.md ;;
     alerting) echo docs/how-to/prometheus.md ;;
     tutorial | image) echo docs/tutorial/{first-fix,team}.md ;;
     upgrade) echo docs/tutorial/{first-fix,team}.md docs/how-to/upgrade.md ;;
-    real_node) echo docs/tutorial/{first-fix,team}.md docs/how-to/{clusters,install,operations,sign-in}.md conformance/README.md ;;
+    real_node) echo docs/tutorial/{first-fix,team}.md docs/how-to/{clusters,install,operations,sign-in,upgrade}.md conformance/README.md ;;
   esac
 }
 

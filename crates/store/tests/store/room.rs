@@ -72,7 +72,7 @@ fn comments_give_way_except_to_a_flood() {
     for (comments, displaced_kind) in [(50, Kind::AuditEvent), (10, Kind::Issue)] {
         let catalog = catalog();
         for second in 0..comments {
-            let address = Address::new(Kind::AuditEvent, &format!("team-{second}"), "comment");
+            let address = Address::new(Kind::AuditEvent, format!("team-{second}"), "comment");
             let author = "ana".to_owned();
             catalog.claim_room(&address, claim(1 << 10, second, false), CommentPart::Event { author });
         }
