@@ -73,9 +73,10 @@ fn labels_without_revision_get_no_proposal() {
 #[test]
 fn two_possible_ports_get_no_proposal() {
     let ports = json!({"ports": [{"containerPort": 8080}, {"containerPort": 8443}]});
-    let workload = deployment().set(10, ports).pod(9, State::Ready);
-    let workload = workload.with([service(json!({"app": "web"}), json!(8081))]);
-    assert_eq!(proposed(&workload.cluster()), NONE);
+    let workload = deployment().set(2 * DAY, ports).pod(DAY, State::Ready);
+    let mut service = service(json!({"app": "web"}), json!(8081));
+    service["metadata"]["creationTimestamp"] = json!(ago(10));
+    assert_eq!(proposed(&workload.with([service]).cluster()), NONE);
 }
 
 #[test]
