@@ -171,7 +171,8 @@ impl<'r> Outage<'r> {
             return None;
         }
         let is_ours = |object: &ResourceRef| self.servers.contains(object) || self.affected.contains(object);
-        // A client whose deciding error names another server can still have older errors about this one.
+        // A client whose deciding error names another server can still have older errors about this
+        // one.
         let names_other = (problem.blames.as_ref()).is_some_and(|it| !is_ours(it) && !is_address(&it.name));
         let errors = failure.errors.iter().take(if names_other { 1 } else { usize::MAX });
         let is_mentioned =

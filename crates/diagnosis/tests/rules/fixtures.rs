@@ -34,7 +34,8 @@ status:
     )
 }
 
-/// Dates the first object like the failure of the pod, so that none of its settings has ever worked.
+/// Dates the first object like the failure of the pod, so that none of its settings has ever
+/// worked.
 pub(crate) fn newly_created(yaml: &str) -> String {
     yaml.replacen("namespace: shop}", &format!("namespace: shop, {NEW}}}"), 1)
 }

@@ -22,8 +22,8 @@ pub(super) enum Protection {
 }
 
 impl ProtectedNamespaces {
-    /// `own` has the namespaces of Opsdeck, and `teams` names or patterns such as `shop-*`. An admin
-    /// has allowed fixes in the `named` namespaces.
+    /// `own` has the namespaces of Opsdeck, and `teams` names or patterns such as `shop-*`. An
+    /// admin has allowed fixes in the `named` namespaces.
     pub fn new(mut own: Vec<String>, teams: Vec<String>, named: Vec<String>) -> Self {
         own.push(KUBERNETES.into());
         Self {

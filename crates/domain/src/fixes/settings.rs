@@ -88,7 +88,8 @@ impl Settings {
     /// Checks each object that a fix changes, because it can be outside the target's namespace.
     fn protection_of_operations(&self, fix: &PreparedFix) -> Option<Phrase> {
         fix.operations.iter().find_map(|operation| {
-            // A drain is a fix of the node. The namespaces of Applications have a setting of their own.
+            // A drain is a fix of the node. The namespaces of Applications have a setting of their
+            // own.
             let is_drain = fix.target.kind == "Node" && matches!(operation.request, Request::Evict);
             if is_drain || operation.check == Check::Synced {
                 return None;

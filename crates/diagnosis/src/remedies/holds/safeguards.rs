@@ -102,7 +102,8 @@ impl Review<'_, '_> {
             .is_some_and(|time| start.duration_since(time) <= PROVEN_AFTER)
     }
 
-    /// The revisions of a workload tell its later changes. Other objects have only their last write.
+    /// The revisions of a workload tell its later changes. Other objects have only their last
+    /// write.
     fn written(&self, resource: &ResourceRef) -> Option<Timestamp> {
         let metadata = match resource.kind.as_str() {
             "Service" => &self.index.service(&resource.namespace, &resource.name)?.metadata,

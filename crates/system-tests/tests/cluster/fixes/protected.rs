@@ -1,4 +1,5 @@
-//! RBAC allows fixes everywhere, but the namespaces of Kubernetes, of Opsdeck and of teams get none.
+//! RBAC allows fixes everywhere, but the namespaces of Kubernetes, of Opsdeck and of teams get
+//! none.
 
 use super::{
     lab::{Case, Lab, WEB, text},
